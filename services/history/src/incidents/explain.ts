@@ -2,8 +2,16 @@
 // groups events into incidents, and writes a report for each.
 
 import type { Availability } from '@kubelab/history/availability';
-import { type Measurements, measureAvailability } from './availability/measure.js';
-import { clipStates, spansWithState, type TargetStates, toTimeline } from './availability/states.js';
+import { type Measurements, measureAvailability, targetsOf } from './availability/measure.js';
+import {
+  clipStates,
+  hasBeenDown,
+  notObserved,
+  spansWithState,
+  type TargetStates,
+  toTimeline,
+} from './availability/states.js';
+import { allSpansOf } from './inference/api-impact.js';
 import { type Assessment, type Assessments, assess } from './inference/assessment.js';
 import { closingTimeMs, originOf } from './inference/episodes.js';
 import type { IncidentGraph, Incidents } from './inference/graph.js';
@@ -42,8 +50,7 @@ export interface Analysis extends Pick<Incidents, 'ownerOf'>, Pick<Assessments, 
 
 /** Returns the incidents in evidence that any release has recorded, sorted by start time. */
 export function explainIncidents({ records, ...evidence }: Evidence): readonly ExplainedIncident[] {
-  return analyze({ ...evidence, records: records.map(convertStepRecord) }, (measurements) => measurements)
-    .incidents;
+  return analyze({ ...evidence, records: records.map(convertStepRecord) }).incidents;
 }
 
 /**
@@ -52,16 +59,10 @@ export function explainIncidents({ records, ...evidence }: Evidence): readonly E
  */
 export function analyze(
   evidence: Evidence,
-  addOlderMeasurements: (rawMeasurements: Measurements) => Measurements,
+  addOlderMeasurements = (measurements: Measurements) => measurements,
 ): Analysis {
   const model = buildModel(evidence);
-  const unsortedMeasurements = addOlderMeasurements(measureAvailability(model));
-  const measurements = {
-    ...unsortedMeasurements,
-    blindSpots: unsortedMeasurements.blindSpots.toSorted(
-      (a, b) => a.fromMs - b.fromMs || a.observer.localeCompare(b.observer),
-    ),
-  };
+  const measurements = addOlderMeasurements(measureAvailability(model));
   const incidentGroups = groupIntoIncidents(model);
   const { assessments, unexplained } = assess(model, measurements, incidentGroups);
   const incidents = assessments.map((assessment) => {
@@ -88,14 +89,7 @@ function identityKeysOf({ links }: IncidentGraph, { records }: Evidence): string
 
 function finalMsOf({ graph, state, api, services, throttling }: Assessment): number {
   if (state !== 'resolved') return forever;
-  const outages: Span[] = [
-    ...api.writes,
-    ...api.reads,
-    ...api.byServer,
-    ...api.slow,
-    ...api.slowAfterwards,
-    ...services.flatMap((service) => service.outages),
-  ];
+  const outages = [...allSpansOf(api), ...services.flatMap((service) => service.outages)];
   const isRecoveryConfirmed = services.every(({ isRecoveryObserved }) => isRecoveryObserved);
   return Math.max(
     closingTimeMs(graph),
@@ -114,12 +108,11 @@ export function availabilityIn(
   period: Span,
   oldestMs: number,
 ): Omit<Availability, 'services'> {
-  const { model, measurements, unexplained } = analyze(evidence, (rawMeasurements) => rawMeasurements);
-  const { api, gateways, services } = measurements;
+  const { model, measurements, unexplained } = analyze(evidence);
+  const { api, gateways } = measurements;
   const intervalsInPeriod = (spans: readonly Span[]) =>
     mergeSpans(spans.filter((span) => overlap(span, period))).map(intervalOf);
   const recordedSpan = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
-  const notObserved = { state: 'not-observed', evidence: [] } as const;
   const expiredSpan = { ...notObserved, fromMs: 0, toMs: recordedSpan.fromMs };
   const futureSpan = { ...notObserved, fromMs: recordedSpan.toMs, toMs: forever };
   const timelineOf = (states: TargetStates) =>
@@ -136,7 +129,7 @@ export function availabilityIn(
       noReads: intervalsInPeriod(model.api.reads),
       unmeasured: intervalsInPeriod([expiredSpan, ...spansWithState(api, 'not-observed')]),
     },
-    timelines: [api, ...gateways, ...services.flatMap(({ ports }) => ports)].map(timelineOf),
+    timelines: targetsOf({ ...measurements, gateways: gateways.filter(hasBeenDown) }).map(timelineOf),
     unexplained: unexplained
       .map(({ target, spans }) => ({ target, intervals: intervalsInPeriod(spans) }))
       .filter(({ intervals }) => intervals.length > 0),

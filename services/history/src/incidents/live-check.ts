@@ -16,10 +16,9 @@ interface Dependencies {
 }
 
 /** A component may stay ready while it shuts down. */
-const minimumAgeMs = (openedBy: Event) =>
-  is(openedBy, 'component.stopping') ? longestTimeoutMs : lateReportMs;
+const minimumAgeMs = (onset: Event) => (is(onset, 'component.stopping') ? longestTimeoutMs : lateReportMs);
 
-const keyOf = ({ type, name, openedBy }: Condition) => `${type} ${name} ${openedBy.timeMs}`;
+const keyOf = ({ type, name, onset }: Condition) => `${type} ${name} ${onset.timeMs}`;
 
 /**
  * Closes the conditions whose closing step was lost, for example with a process that died while history-0 was
@@ -47,10 +46,7 @@ export class LiveCheck {
     const isFaultActive = open.some(({ type }) => type === 'faultActive');
     const checkedAtMs = (condition: Condition) => this.#results.get(keyOf(condition))?.atMs ?? 0;
     const dueConditions = open
-      .filter(
-        ({ openedBy }) =>
-          atMs - openedBy.timeMs > minimumAgeMs(openedBy) && (!isFaultActive || isExit(openedBy)),
-      )
+      .filter(({ onset }) => atMs - onset.timeMs > minimumAgeMs(onset) && (!isFaultActive || isExit(onset)))
       .sort((a, b) => checkedAtMs(a) - checkedAtMs(b))
       .slice(0, checksPerRoundMax);
     const liveState = readLiveState();

@@ -30,7 +30,7 @@ export class LiveState {
     }
   }
 
-  async #check({ type, name, openedBy }: Condition): Promise<boolean> {
+  async #check({ type, name, onset }: Condition): Promise<boolean> {
     switch (type) {
       case 'down':
       case 'paused':
@@ -44,7 +44,7 @@ export class LiveState {
       case 'noLeader':
         return this.#hasInstanceInRole('etcd-raft', 'leader');
       case 'leaseVacant':
-        return this.#hasInstanceInRole(componentKindOf(openedBy.instance) ?? '', 'active');
+        return this.#hasInstanceInRole(componentKindOf(onset.instance) ?? '', 'active');
       case 'stalled':
         return this.#isFreeOfStalls(name);
       case 'nodeUndetected':
@@ -52,7 +52,7 @@ export class LiveState {
       case 'evictionPending':
         return this.#isNodeReady(name);
       case 'podUnavailable':
-        return this.#isPodSettled(name, is(openedBy, 'pod.evicted'));
+        return this.#isPodSettled(name, is(onset, 'pod.evicted'));
       // The others follow from the conditions above, or end with their process, or are watched continuously.
       default:
         return false;

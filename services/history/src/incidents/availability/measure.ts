@@ -1,6 +1,7 @@
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { type Event, is, serviceIn } from '../model/events.js';
+import { actsOnRequests } from '../model/failures.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
@@ -48,11 +49,15 @@ export interface MeasuredService extends ServiceAvailability, BackendHealth {
 /** The results that clients observed over time, whatever the cause. */
 export interface Measurements {
   readonly api: TargetStates;
-  /** The load balancer and DNS, if they have been down. Successful requests to them are not measured. */
+  /** The load balancer and DNS. Successful requests to them are not measured. */
   readonly gateways: readonly TargetStates[];
   readonly services: readonly MeasuredService[];
   readonly blindSpots: readonly BlindSpot[];
   readonly proxyOutages: readonly ProxyOutage[];
+}
+
+export function targetsOf({ api, gateways, services }: Measurements): TargetStates[] {
+  return [api, ...gateways, ...services.flatMap(({ ports }) => ports)];
 }
 
 /** Computes when the API, the gateways and each Service were up, down or not observed. */
@@ -73,12 +78,10 @@ export function measureAvailability(model: ClusterModel): Measurements {
   const queued = longProxyWaitsIn(model);
   return {
     api: { target: 'api', spans: statesFrom(apiObservations(model, blindSpots)) },
-    gateways: ['load-balancer', 'dns'].flatMap((target) => {
-      const spans = totalOutagesOf(model, target);
-      return spans.length === 0
-        ? []
-        : { target, spans: statesFrom([{ state: 'down', method: 'components', spans }]) };
-    }),
+    gateways: ['load-balancer', 'dns'].map((target) => ({
+      target,
+      spans: statesFrom([{ state: 'down', method: 'components', spans: totalOutagesOf(model, target) }]),
+    })),
     services: services.map((service) => {
       const recorded = backendHealthOf(service, [
         ...disturbances,
@@ -136,10 +139,9 @@ function longProxyWaitsIn(model: ClusterModel): Span[] {
       (kind) => isComponentKind(name, kind) && isOnServicePath(kind, model),
     );
   return mergeSpans(
-    model.events
-      .filter((event) => is(event, 'machine.overloaded') && isProxy(event.instance))
-      .map(({ timeMs, untilMs = timeMs }) => ({ fromMs: timeMs, toMs: untilMs }))
-      .filter(({ fromMs, toMs }) => toMs - fromMs >= reactionMs),
+    model.cpuShortages.filter(
+      ({ onset, fromMs, toMs }) => isProxy(onset.instance) && toMs - fromMs >= reactionMs,
+    ),
   );
 }
 
@@ -191,8 +193,6 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
     fromMs: timeMs,
     toMs: events.find((event) => is(event, 'api.served') && event.timeMs > timeMs)?.timeMs ?? forever,
   }));
-  // An injected fault that targets no component or pod may reject requests before they reach etcd.
-  const requestFaults = actions.filter(({ targets, onset }) => targets.length === 0 && !onset.pods?.length);
   // A paused API endpoint resumes with a queue of connections. Requests to etcd do not show how long new
   // clients wait behind it.
   const endpointBacklogs = totalOutagesOf(model, 'endpoint')
@@ -202,7 +202,8 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
     ...blindSpots.filter(({ hides }) => hides !== 'services'),
     ...endpointBacklogs,
     ...shutdownPeriods,
-    ...requestFaults,
+    // A fault may reject requests before they reach etcd.
+    ...actions.filter(actsOnRequests),
   ];
   // `endpoint` is the component in front of the apiservers, through which clients reach the API.
   const noServerSpans = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));

@@ -26,7 +26,7 @@ export interface TargetStates extends Omit<Timeline, 'intervals'> {
   readonly spans: readonly StateSpan[];
 }
 
-const notObserved = { state: 'not-observed', evidence: [] } as const;
+export const notObserved = { state: 'not-observed', evidence: [] } as const;
 
 /**
  * Returns the states for all times. Any failure means `down`, and no observation at all means `not-observed`.
@@ -67,7 +67,7 @@ function verdictOf(observations: readonly StateObservation[]): Omit<StateSpan, k
   return { state: 'down', evidence: down, ...(isPartial && { isPartial }) };
 }
 
-function mergeAdjacent(spans: readonly StateSpan[]): StateSpan[] {
+export function mergeAdjacent(spans: readonly StateSpan[]): StateSpan[] {
   const result: StateSpan[] = [];
   for (const span of spans) {
     const last = result.at(-1);
@@ -78,6 +78,8 @@ function mergeAdjacent(spans: readonly StateSpan[]): StateSpan[] {
   }
   return result;
 }
+
+export const hasBeenDown = (states: TargetStates): boolean => spansWithState(states, 'down').length > 0;
 
 export function spansWithState({ spans }: TargetStates, wantedState: StateSpan['state']): StateSpan[] {
   return spans.filter(({ state }) => state === wantedState);
@@ -116,23 +118,23 @@ export function withFailedRequests(
 }
 
 /**
- * Converts states to a `Timeline` of at most `intervalsMax` intervals. If there are more, `up` spans become
- * `not-observed`. If that is not enough, the last outages are merged into one.
+ * Returns at most `spansMax` spans. If there are more, `up` spans become `not-observed`. If that is not
+ * enough, the last outages are merged into one.
  */
-export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
-  const dropSuccess = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
-  const reducedSpans = spans.length > intervalsMax ? mergeAdjacent(spans.map(dropSuccess)) : spans;
+export function limitStates(spans: readonly StateSpan[], spansMax: number): readonly StateSpan[] {
+  if (spans.length <= spansMax) return spans;
+  const reduced = mergeAdjacent(
+    spans.map((span) => (span.state === 'up' ? { ...span, ...notObserved } : span)),
+  );
   const markOverflowAsDown = (span: StateSpan, index: number): StateSpan =>
-    index < intervalsMax - 2 || index === reducedSpans.length - 1
-      ? span
-      : { ...span, state: 'down', isPartial: true };
-  const retainedSpans =
-    reducedSpans.length > intervalsMax ? mergeAdjacent(reducedSpans.map(markOverflowAsDown)) : reducedSpans;
-  return {
-    ...target,
-    intervals: retainedSpans.map(({ fromMs, toMs, ...state }) => ({
-      ...intervalOf({ fromMs, toMs }),
-      ...state,
-    })),
-  };
+    index < spansMax - 2 || index === reduced.length - 1 ? span : { ...span, state: 'down', isPartial: true };
+  return reduced.length > spansMax ? mergeAdjacent(reduced.map(markOverflowAsDown)) : reduced;
+}
+
+export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
+  const toInterval = ({ fromMs, toMs, ...state }: StateSpan) => ({
+    ...intervalOf({ fromMs, toMs }),
+    ...state,
+  });
+  return { ...target, intervals: limitStates(spans, intervalsMax).map(toInterval) };
 }

@@ -20,6 +20,8 @@ export interface ApiImpact {
   readonly slowAfterwards: readonly Span[];
 }
 
+export const allSpansOf = (impact: ApiImpact): Span[] => Object.values(impact).flat();
+
 /** Returns a function that gives an incident's impact on the API. `undefined` has the unexplained pieces. */
 export function attributeApiOutages(
   model: ClusterModel,

@@ -4,7 +4,7 @@ import { componentsIn, hitsApiPath, isApiSymptom } from '../model/api-outages.js
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Event, is, isExit, roleOf } from '../model/events.js';
 import { isComponentKind } from '../model/names.js';
-import { clipSpans, forever, totalDurationMs } from '../model/spans.js';
+import { clipSpans, totalDurationMs } from '../model/spans.js';
 import { detectionMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { Risk, RiskTable } from './attribution.js';
 import { overloadOf } from './episodes.js';
@@ -89,13 +89,8 @@ export function apiRisks(
   );
   const fatal = graphs.flatMap((owner) =>
     fatalConditionsOf(owner)
-      .filter(({ openedBy }) => !isOfOtherServer(openedBy))
-      .map(({ openedBy, closedBy }) => ({
-        owner,
-        fromMs: openedBy.timeMs,
-        toMs: closedBy?.timeMs ?? forever,
-        leadMs: inFlightMs,
-      })),
+      .filter(({ onset }) => !isOfOtherServer(onset))
+      .map(({ fromMs, toMs }) => ({ owner, fromMs, toMs, leadMs: inFlightMs })),
   );
   // A quorum that is lost to an overload is no more certain than the overload's other symptoms.
   const isOverload = ({ owner }: { owner: IncidentGraph }) => overloadOf(owner) !== undefined;

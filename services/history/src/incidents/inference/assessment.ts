@@ -1,9 +1,10 @@
 import type { IncidentState } from '@kubelab/history/incidents';
 import { isOnServicePath, type Measurements } from '../availability/measure.js';
 import type { ProxyOutage } from '../availability/node-proxies.js';
-import { type ClusterModel, type TotalFailure, workingAgainMs } from '../model/cluster-model.js';
+import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
+import type { Condition } from '../model/conditions.js';
 import { type Event, is, isAbout, isPauseCommand, serviceIn } from '../model/events.js';
-import type { Disturbance } from '../model/failures.js';
+import { actsOnRequests, type Disturbance } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
 import { covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
 import {
@@ -20,7 +21,6 @@ import { contributorsTo, type Delay, findDelays } from './delays.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { clipMeasurements, type Observed } from './observed.js';
 import { type Progress, progressOf, threatensTraffic } from './progress.js';
-import { inferLinks } from './rules.js';
 import { attributeServiceOutages, partsIn, type ServiceImpact } from './service-impact.js';
 import { type Throttling, throttlingOf } from './throttling.js';
 
@@ -35,7 +35,7 @@ interface Impact {
   /** Outages that only a scenario's own checks can see, such as HTTP errors. */
   readonly failedChecks: readonly Disturbance[];
   /** The Services, Ingresses and workloads that history-0 has diagnosed as broken. */
-  readonly symptoms: readonly Disturbance[];
+  readonly symptoms: readonly Condition[];
   readonly throttling: Throttling | undefined;
 }
 
@@ -83,31 +83,22 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     riskContext,
   );
   const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
-  const totalFailures = model.totalFailures.map((failure) => ({
-    ...failure,
-    toMs: workingAgainMs(failure, model),
-  }));
-  const delays = findDelays(graphs, { ...model, totalFailures });
+  const delays = findDelays(graphs, model);
   const assessments = [...progressByGraph].map(([graph, progress]): Assessment => {
-    const appFailures = appFailuresOf(graph);
+    const appFailures = graph.conditionsOf('appFailing');
     const impact: Impact = {
       graph,
       progress,
       api: apiImpactOf(graph),
       services: serviceImpacts.list(graph).toSorted((a, b) => b.failed - a.failed),
-      totalFailures: totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
+      totalFailures: model.totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
       proxyOutages: measurements.proxyOutages.filter(({ onset }) => ownerOf(onset) === graph),
       failedChecks: appFailures.filter(({ onset }) => isComponentKind(onset.instance, 'chaos')),
       symptoms: appFailures.filter(({ onset }) => !isComponentKind(onset.instance, 'chaos')),
       throttling: throttlingOf(graph, model),
     };
-    for (const { switchover } of impact.services) {
-      if (switchover !== undefined)
-        graph.add(
-          switchover,
-          inferLinks((rule) => rule.causeOfOutcome?.(switchover, graph)),
-        );
-    }
+    for (const { switchover } of impact.services)
+      if (switchover !== undefined) graph.add(switchover, [{ cause: graph.root, rule: 'switchover' }]);
     const endMs = outageEndMs(impact, model);
     const isStale = model.evidence.notStoringSinceMs !== undefined && progress.open.length > 0;
     // Without new events, neither a recovery nor the end of an outage can be confirmed.
@@ -118,7 +109,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       state !== 'ongoing' ||
       (impact.services.length === 0 && !threatensTraffic(graph) && !hasFailingService(impact));
     const apiEndsMs = [...impact.api.writes, ...impact.api.slowAfterwards].map((span) => span.toMs);
-    const toMs = Math.max(progress.exposure.toMs, endMs ?? 0, graph.startMs, ...apiEndsMs);
+    const toMs = Math.max(progress.exposedUntilMs, endMs ?? 0, graph.startMs, ...apiEndsMs);
     const period = { fromMs: graph.startMs, toMs: toMs + sampleGapMs };
     return {
       ...impact,
@@ -149,16 +140,6 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       ...unexplained.map(({ measured, spans }) => ({ target: `service/${measured.service}`, spans })),
     ],
   };
-}
-
-function appFailuresOf({ conditions }: IncidentGraph): Disturbance[] {
-  return conditions
-    .filter(({ type }) => type === 'appFailing')
-    .map(({ openedBy, closedBy }) => ({
-      onset: openedBy,
-      fromMs: openedBy.timeMs,
-      toMs: closedBy?.timeMs ?? forever,
-    }));
 }
 
 /**
@@ -210,12 +191,10 @@ function hasFailingService({ symptoms, services }: Impact): boolean {
 }
 
 function stateOf(impact: Impact, endMs: number | undefined, model: ClusterModel): IncidentState {
-  const { graph, progress, api } = impact;
-  if (hasFailingService(impact) || impact.totalFailures.some(({ toMs }) => toMs === forever))
-    return 'ongoing';
-  if (impact.throttling?.toMs === forever) return 'ongoing';
+  const { graph, progress, api, totalFailures, throttling } = impact;
   const { blocker, recovery, repair, open } = progress;
-  if (blocker !== undefined || endMs === forever || api.writes.at(-1)?.toMs === forever) return 'ongoing';
+  const isLasting = [...totalFailures, ...api.writes, throttling].some((span) => span?.toMs === forever);
+  if (isLasting || blocker !== undefined || endMs === forever || hasFailingService(impact)) return 'ongoing';
   // The incident stays ongoing for as long as components may still report their reactions or the true cause.
   const deadlines = [(recovery?.timeMs ?? 0) + simultaneousMs];
   if (isAbout(graph.root, 'raft')) deadlines.push(graph.startMs + detectionMs);
@@ -230,16 +209,9 @@ function stateOf(impact: Impact, endMs: number | undefined, model: ClusterModel)
   if (open.length > 0 && !graph.has('pod.evicted'))
     deadlines.push(...graph.events('node.tainted').map(({ untilMs = 0 }) => untilMs + detectionMs));
   // During a fault on requests, the new holder of a Lease may yet report that it cannot list a kind.
-  const hasRequestFault = ({ timeMs }: Event) =>
-    model.actions.some(
-      (action) => action.targets.length === 0 && !action.onset.pods && covers(action, timeMs),
-    );
-  deadlines.push(
-    ...graph
-      .events('lease.acquired')
-      .filter(hasRequestFault)
-      .map(({ timeMs }) => timeMs + detectionMs),
-  );
+  for (const { timeMs } of graph.events('lease.acquired'))
+    if (model.actions.some((action) => actsOnRequests(action) && covers(action, timeMs)))
+      deadlines.push(timeMs + detectionMs);
   if (model.evidence.nowMs < Math.max(...deadlines)) return 'ongoing';
   return open.length === 0 ? 'resolved' : 'recovered';
 }
@@ -282,7 +254,7 @@ function outcomesOf(impact: Impact, endMs = forever): Event[] {
     events.findLast((event) => is(event, kind) && event.timeMs <= endMs + simultaneousMs);
   const { blocker, recovery, repair } = progress;
   const lastStep =
-    blocker?.openedBy ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1);
+    blocker?.onset ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1);
   const reroutings = services.flatMap((service) => findRerouting(impact, service) ?? []);
   // The pod of a Service that stayed up became ready just as the outage of another Service ended.
   const isCoincidence =

@@ -13,13 +13,16 @@ export function isTimeout(event: Event): boolean {
 
 /** Returns the wait for a CPU that explains a timeout. Only the components involved in the timeout count. */
 export function findShortageBehind(timeout: Event, model: ClusterModel): Event | undefined {
-  const throttling = model.cpuShortages.findLast(
-    (shortage) =>
-      shortage.onset.cpuLimit !== undefined &&
-      isInvolved(shortage.onset.instance, timeout) &&
-      covers(widenSpan(shortage, reactionMs, detectionMs), timeout.timeMs),
-  );
-  if (throttling !== undefined) return throttling.onset;
+  if (!isTimeout(timeout)) return undefined;
+  const findShortage = (isLimit: boolean, beforeMs: number, afterMs: number) =>
+    model.cpuShortages.findLast(
+      (shortage) =>
+        isLimit === (shortage.onset.cpuLimit !== undefined) &&
+        covers(widenSpan(shortage, beforeMs, afterMs), timeout.timeMs) &&
+        isInvolved(shortage.onset.instance, timeout),
+    )?.onset;
+  const throttling = findShortage(true, reactionMs, detectionMs);
+  if (throttling !== undefined) return throttling;
   if (is(timeout, 'component.silent')) return timeout.starvedBy;
   // A pause or a partition is a better explanation, so wait until it would have been detected.
   if (model.evidence.nowMs < timeout.timeMs + detectionMs) return undefined;
@@ -29,14 +32,8 @@ export function findShortageBehind(timeout: Event, model: ClusterModel): Event |
       server === timeout.instance && fromMs === timeout.timeMs && toMs - fromMs > detectionMs,
   );
   if (isLongStall) return undefined;
-  const shortages = model.cpuShortages.filter(({ onset }) => onset.cpuLimit === undefined);
   // An election timeout is about a second long, and the other timeouts are several seconds long.
-  const lookBackMs = isAbout(timeout, 'raft') ? timingErrorMs : detectionMs;
-  return shortages.findLast(
-    (shortage) =>
-      isInvolved(shortage.onset.instance, timeout) &&
-      covers(widenSpan(shortage, 0, lookBackMs), timeout.timeMs),
-  )?.onset;
+  return findShortage(false, 0, isAbout(timeout, 'raft') ? timingErrorMs : detectionMs);
 }
 
 function isInvolved(component: string, timeout: Event): boolean {

@@ -1,12 +1,12 @@
 // Finds the periods in which one incident could not recover, because another had taken away what it needed.
 
+import { groupBy } from '@kubelab/world/helpers';
 import type { ClusterModel } from '../model/cluster-model.js';
 import type { Condition } from '../model/conditions.js';
 import { is } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
-import { Multimap } from '../model/multimap.js';
 import { componentKindOf, isComponentKind } from '../model/names.js';
-import { clipSpans, covers, forever, intersectSpans, mergeSpans, type Span } from '../model/spans.js';
+import { covers, intersectSpans, mergeSpans, type Span } from '../model/spans.js';
 import { lateReportMs, reactionMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 import { filterOpen } from './progress.js';
@@ -20,10 +20,9 @@ export interface Delay extends Span {
 
 const apiKinds = ['etcd-raft', 'apiserver'];
 
-const spanOf = ({ openedBy, closedBy }: Condition): Span => ({
-  fromMs: openedBy.timeMs,
-  toMs: closedBy?.timeMs ?? forever,
-});
+/** Takes a condition of the type `noQuorum` or `noInstance`. */
+export const missingKindOf = ({ type, name }: Condition): string =>
+  type === 'noQuorum' ? 'etcd-raft' : name;
 
 export function findDelays(graphs: readonly IncidentGraph[], model: ClusterModel): Delay[] {
   const outages = graphs.flatMap((cause) => outagesOf(cause, model).map((outage) => ({ ...outage, cause })));
@@ -48,14 +47,13 @@ export function findDelays(graphs: readonly IncidentGraph[], model: ClusterModel
  * a component of that kind is still failing.
  */
 export function contributorsTo(graph: IncidentGraph, graphs: readonly IncidentGraph[]): IncidentGraph[] {
-  const missingKinds = filterOpen(graph.conditions).flatMap(({ type, name }) => {
-    if (type === 'noQuorum') return 'etcd-raft';
-    return type === 'noInstance' ? name : [];
-  });
+  const missingKinds = filterOpen(graph.conditionsOf('noQuorum', 'noInstance')).map(missingKindOf);
   if (missingKinds.length === 0) return [];
-  const isContributing = ({ type, name }: Condition) =>
-    ['down', 'unresponsive', 'paused'].includes(type) && isComponentKind(name, ...missingKinds);
-  return graphs.filter((other) => other !== graph && filterOpen(other.conditions).some(isContributing));
+  const isContributing = (other: IncidentGraph) =>
+    filterOpen(other.conditionsOf('down', 'unresponsive', 'paused')).some(({ name }) =>
+      isComponentKind(name, ...missingKinds),
+    );
+  return graphs.filter((other) => other !== graph && isContributing(other));
 }
 
 /**
@@ -69,19 +67,13 @@ function hasWaitedFor(outage: Span, need: Span): boolean {
 }
 
 /** Returns the periods in which an incident left no working instance of a kind, or no active instance. */
-function outagesOf(
-  graph: IncidentGraph,
-  { totalFailures }: ClusterModel,
-): (Span & Pick<Delay, 'missingKind'>)[] {
-  const outages = graph.conditions.flatMap((condition) => {
-    const { type, name } = condition;
-    if (type === 'noQuorum') return { ...spanOf(condition), missingKind: 'etcd-raft' };
-    if (type !== 'noInstance' || name === 'etcd-raft') return [];
-    const { fromMs, toMs } =
-      totalFailures.find(({ onset }) => onset === condition.openedBy) ?? spanOf(condition);
-    return { fromMs, toMs, missingKind: name };
+function outagesOf(graph: IncidentGraph, { totalFailures }: ClusterModel) {
+  const outages = graph.conditionsOf('noQuorum', 'noInstance').flatMap((condition) => {
+    if (condition.name === 'etcd-raft') return [];
+    const failure = totalFailures.find(({ onset }) => onset === condition.onset);
+    return { ...(failure ?? condition), missingKind: missingKindOf(condition) };
   });
-  return [...Multimap.of([...outages, ...takeoversIn(graph)], ({ missingKind }) => [missingKind])].flatMap(
+  return [...groupBy([...outages, ...takeoversIn(graph)], ({ missingKind }) => missingKind)].flatMap(
     ([missingKind, spans]) => mergeSpans(spans).map((span) => ({ ...span, missingKind })),
   );
 }
@@ -91,51 +83,42 @@ export function takeoversIn(graph: IncidentGraph): (Disturbance & Pick<Delay, 'm
   return graph.events('lease.holderLost').flatMap(({ instance, timeMs }) => {
     const missingKind = componentKindOf(instance) ?? '';
     const onset = graph
-      .events('component.ended', 'component.silent')
+      .losses()
       .findLast((event) => isComponentKind(event.name, missingKind) && event.timeMs < timeMs);
     return onset === undefined ? [] : { fromMs: onset.timeMs, toMs: timeMs, missingKind, onset };
   });
 }
 
 /** Returns the kinds of components that have to work for a condition to close, and when they are needed. */
-function needsOf(
-  condition: Condition,
-  graph: IncidentGraph,
-  { failures }: ClusterModel,
-): (Span & { kinds: readonly string[] })[] {
-  const { type, name, openedBy } = condition;
-  const span = spanOf(condition);
-  const needs = (...kinds: readonly string[]) => [{ ...span, kinds: [...apiKinds, ...kinds] }];
+function needsOf({ type, name, onset, fromMs, toMs }: Condition, graph: IncidentGraph, model: ClusterModel) {
+  const span = { fromMs, toMs };
+  const needs = (kinds: readonly string[], period = span) => ({ ...period, kinds: [...apiKinds, ...kinds] });
   switch (type) {
     case 'nodeUndetected':
     case 'nodeCutOff':
-      return needs('controller-manager');
+      return needs(['controller-manager']);
     case 'evictionPending':
-      return needs('controller-manager', 'kubelet');
-    case 'podUnavailable':
-      if (is(openedBy, 'container.crashed')) return [];
-      if (is(openedBy, 'pod.bound')) return needs('kubelet');
-      if (!is(openedBy, 'pod.created', 'pod.unschedulable')) return needs('controller-manager');
-      return clipSpans(needs('scheduler', 'kubelet'), {
-        fromMs: span.fromMs,
-        toMs:
-          graph.events('pod.bound').find((event) => event.name === name && covers(span, event.timeMs))
-            ?.timeMs ?? forever,
-      });
+      return needs(['controller-manager', 'kubelet']);
+    case 'podUnavailable': {
+      if (is(onset, 'container.crashed')) return [];
+      if (is(onset, 'pod.bound')) return needs(['kubelet']);
+      if (!is(onset, 'pod.created', 'pod.unschedulable')) return needs(['controller-manager']);
+      const binding = graph
+        .events('pod.bound')
+        .find((event) => event.name === name && covers(span, event.timeMs));
+      return needs(['scheduler', 'kubelet'], { fromMs, toMs: binding?.timeMs ?? toMs });
+    }
     case 'leaseVacant':
-      return needs();
+      return needs([]);
     case 'noLeader':
     case 'leaderUnknown':
-      return [{ ...span, kinds: ['etcd-raft'] }];
+      return { ...span, kinds: ['etcd-raft'] };
     case 'noInstance': {
       // A new process becomes ready only when it has read its objects.
-      const restart = failures.find(
-        ({ component, restart }) =>
-          isComponentKind(component, name) && restart && covers(span, restart.timeMs),
-      )?.restart;
-      return restart === undefined || name === 'etcd-raft'
-        ? []
-        : clipSpans(needs(), { fromMs: restart.timeMs, toMs: forever });
+      const restart = model.failures
+        .flatMap(({ component, restart }) => (isComponentKind(component, name) && restart) || [])
+        .find(({ timeMs }) => covers(span, timeMs));
+      return restart === undefined || name === 'etcd-raft' ? [] : needs([], { fromMs: restart.timeMs, toMs });
     }
     default:
       return [];

@@ -1,6 +1,6 @@
 import type { InferenceRule } from '@kubelab/history/incidents';
 import type { StepKind } from '@kubelab/telemetry';
-import type { Condition } from '../model/conditions.js';
+import type { Condition, ConditionType } from '../model/conditions.js';
 import { type Event, serviceIn } from '../model/events.js';
 import type { Omission } from '../model/evidence.js';
 import { Multimap } from '../model/multimap.js';
@@ -68,6 +68,15 @@ export class IncidentGraph {
     return kinds.flatMap((kind) => this.#eventsByKind.list(kind));
   }
 
+  conditionsOf(...types: readonly ConditionType[]): Condition[] {
+    return this.conditions.filter(({ type }) => types.includes(type));
+  }
+
+  /** Returns the events in which a component exited or stopped responding. */
+  losses(): Event[] {
+    return this.events('component.ended', 'component.silent');
+  }
+
   has(...kinds: readonly StepKind[]): boolean {
     return kinds.some((kind) => this.#eventsByKind.has(kind));
   }
@@ -78,8 +87,7 @@ export class IncidentGraph {
 
   /** Returns the components that failed, or that the root acts on. */
   components(): string[] {
-    const failed = this.events('component.ended', 'component.silent').map(({ name }) => name);
-    return [...new Set([...failed, ...this.root.targets])];
+    return [...new Set([...this.losses().map(({ name }) => name), ...this.root.targets])];
   }
 }
 

@@ -12,14 +12,14 @@ import {
 } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
-import { covers, widenSpan } from '../model/spans.js';
+import { covers, forever, widenSpan } from '../model/spans.js';
 import { expiryMs, lateReportMs, longestTimeoutMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
 import { sortCausally } from './causal-order.js';
 import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } from './episodes.js';
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
 import { recordedCausesOf } from './recorded-causes.js';
 import { findSimultaneousIncident, isPartOfShutdown, isPartOfStartup } from './roots.js';
-import { inferLinks, isElection, type RuleContext } from './rules.js';
+import { findLaterNodeFailure, isElection, type RuleContext, rules } from './rules.js';
 import { findLoneStallEvents, findUnexplainedStalls } from './stall-events.js';
 import { Suspects } from './suspects.js';
 
@@ -51,13 +51,11 @@ class Grouping {
    * that follows from both a fault and a restart, belongs to more than one.
    */
   readonly incidentsByEvent = new Multimap<Event, IncidentGraph>();
-  /** Like `incidentsByEvent`, but limited to the incidents that still accept events. */
-  readonly #openIncidentsByEvent = new Multimap<Event, IncidentGraph>();
   readonly #model: ClusterModel;
   readonly #suspects: Suspects;
   readonly #allGraphs: IncidentGraph[] = [];
   /** The incidents that still accept events. */
-  #openGraphs: IncidentGraph[] = [];
+  readonly #openGraphs = new Set<IncidentGraph>();
   readonly #conditionLedger = new ConditionLedger();
   readonly #incidentByGroup = new Map<string, IncidentGraph>();
   readonly #startTimesMs = new Map<string, number>();
@@ -76,39 +74,36 @@ class Grouping {
   }
 
   run(): IncidentGraph[] {
-    for (const [event, links] of sortCausally([...this.#recordedLinks.keys()], (event) =>
-      this.#linksWithLaterCause(event),
-    )) {
-      this.#closeIncidents(event.timeMs);
+    const linksOf = (event: Event) => {
+      const links = this.#recordedLinks.get(event) ?? [];
+      return this.#hasContextCause(links)
+        ? links
+        : [...findLaterNodeFailure(event, this.#model, this.#suspects), ...links];
+    };
+    for (const [event, links] of sortCausally([...this.#recordedLinks.keys()], linksOf)) {
+      for (const graph of this.#openGraphs)
+        if (this.#isOver(graph, event.timeMs)) this.#openGraphs.delete(graph);
       if (is(event, 'component.started')) this.#startTimesMs.set(event.instance, event.timeMs);
       if (this.#model.shutdowns.includes(event)) {
-        const unresolvedGraphs = this.#openGraphs.filter(({ conditions }) =>
-          conditions.some(({ closedBy }) => !closedBy),
-        );
-        for (const graph of unresolvedGraphs) graph.addExternal(event, []);
-      } else {
-        this.#assignToIncidents(event, links);
-      }
+        for (const graph of this.#openGraphs)
+          if (closingTimeMs(graph) === forever) graph.addExternal(event, []);
+      } else this.#assignToIncidents(event, links);
     }
     return this.#allGraphs;
   }
 
-  #closeIncidents(timeMs: number): void {
-    const isOver = (graph: IncidentGraph) =>
+  #isOver(graph: IncidentGraph, timeMs: number): boolean {
+    return (
       graph.lastMs + longestTimeoutMs < timeMs &&
       closingTimeMs(graph) < timeMs &&
       !this.#model.api.writes.some(
         (outage) => outage.fromMs <= graph.lastMs && covers(widenSpan(outage, 0, expiryMs), timeMs),
-      );
-    for (const graph of this.#openGraphs.filter(isOver)) {
-      this.#openGraphs = this.#openGraphs.filter((other) => other !== graph);
-      for (const event of graph.links.keys()) {
-        this.#openIncidentsByEvent.set(
-          event,
-          this.#openIncidentsByEvent.list(event).filter((other) => other !== graph),
-        );
-      }
-    }
+      )
+    );
+  }
+
+  #openIncidentsOf(event: Event): IncidentGraph[] {
+    return this.incidentsByEvent.list(event).filter((graph) => this.#openGraphs.has(graph));
   }
 
   /**
@@ -121,18 +116,12 @@ class Grouping {
     return is(event, 'pod.unschedulable') && latestTimeOf('pod.bound') > latestTimeOf('pod.created');
   }
 
-  #linksWithLaterCause(event: Event): readonly Link[] {
-    const links = this.#recordedLinks.get(event) ?? [];
-    if (this.#hasContextCause(links)) return links;
-    return [...inferLinks((rule) => rule.findLaterCause?.(event, this.#model, this.#suspects)), ...links];
-  }
-
   /**
    * Rejects a link that would add an event to a CPU overload incident although an overload cannot cause that
    * event.
    */
   #isPlausible(event: Event, cause: Event, recordedLinks: readonly Link[]): boolean {
-    const isOverload = this.#openIncidentsByEvent.list(cause).some(overloadOf);
+    const isOverload = this.#openIncidentsOf(cause).some(overloadOf);
     return !isOverload || canFollowFromOverload(event, cause, this.#hasContextCause(recordedLinks));
   }
 
@@ -147,15 +136,17 @@ class Grouping {
     const incidents = this.#incidentsFor(event, links, repairedConditions);
     const waitingIncidents = new Map(
       repairedConditions.flatMap((condition) =>
-        this.#openIncidentsByEvent.list(condition.openedBy).map((graph) => [graph, condition] as const),
+        this.#openIncidentsOf(condition.onset).map((graph) => [graph, condition] as const),
       ),
     );
     this.#conditionLedger.close(event, repairedKeys);
     for (const graph of incidents) this.#addToIncident(graph, event, links);
-    for (const [graph, condition] of [...waitingIncidents].reverse()) {
+    for (const [graph, { type, onset }] of [...waitingIncidents].reverse()) {
       if (incidents.includes(graph)) continue;
-      const repairLinks = inferLinks((rule) => rule.causeOfRepair?.(condition, event));
-      if (this.#openIncidentsByEvent.has(event)) graph.addExternal(event, repairLinks);
+      // The return of any instance ends a total failure, but does not follow from the failure of another one.
+      const isUnrelated = type === 'noInstance' && onset.name !== event.name;
+      const repairLinks: Link[] = isUnrelated ? [] : [{ cause: onset, rule: 'closes-condition' }];
+      if (this.incidentsByEvent.has(event)) graph.addExternal(event, repairLinks);
       else this.#addToIncident(graph, event, [...repairLinks, ...links]);
     }
   }
@@ -165,25 +156,26 @@ class Grouping {
    * election events, which may also belong to a newer incident.
    */
   #inferCauses(event: Event, recordedLinks: readonly Link[]): Link[] {
-    const knownIncidents = recordedLinks.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
+    const knownIncidents = recordedLinks.flatMap(({ cause }) => this.#openIncidentsOf(cause));
     if (knownIncidents.length > 0 && !isElection(event)) return [];
     const context: RuleContext = {
       model: this.#model,
-      graphs: this.#openGraphs,
+      graphs: [...this.#openGraphs],
       hasContextCause: this.#hasContextCause(recordedLinks),
       findOpeningEvent: (...keys) => {
-        const openers = this.#conditionLedger.find(...keys).map(({ openedBy }) => openedBy);
-        const graph = newestIncident(openers.flatMap((opener) => this.#openIncidentsByEvent.list(opener)));
-        return graph && openers.findLast((opener) => this.#openIncidentsByEvent.list(opener).includes(graph));
+        const openers = this.#conditionLedger.find(...keys).map(({ onset }) => onset);
+        const graph = newestIncident(openers.flatMap((opener) => this.#openIncidentsOf(opener)));
+        return graph && openers.findLast((opener) => this.#openIncidentsOf(opener).includes(graph));
       },
     };
-    const links = inferLinks(({ appliesTo, causeOf }) => {
-      const cause = appliesTo?.(event, context) ? causeOf?.(event, context) : undefined;
-      return cause !== undefined && this.#isPlausible(event, cause, recordedLinks) ? cause : undefined;
-    });
-    return links.filter(
-      ({ cause }) => !this.#openIncidentsByEvent.list(cause).some((graph) => knownIncidents.includes(graph)),
-    );
+    for (const [rule, findCause] of rules) {
+      const cause = findCause(event, context);
+      if (cause === undefined || !this.#isPlausible(event, cause, recordedLinks)) continue;
+      return this.#openIncidentsOf(cause).some((graph) => knownIncidents.includes(graph))
+        ? []
+        : [{ cause, rule }];
+    }
+    return [];
   }
 
   /**
@@ -195,11 +187,11 @@ class Grouping {
     links: readonly Link[],
     repairedConditions: readonly Condition[],
   ): IncidentGraph[] {
-    const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause)))];
+    const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsOf(cause)))];
     const isShared = is(event, 'command.mended') || (isAbout(event, 'informers') && candidates.length > 0);
     if (isShared || candidates.length === 1) return candidates;
-    const waitingIncidents = this.#conditionsConcerning(event, repairedConditions).flatMap(({ openedBy }) =>
-      this.#openIncidentsByEvent.list(openedBy),
+    const waitingIncidents = this.#conditionsConcerning(event, repairedConditions).flatMap(({ onset }) =>
+      this.#openIncidentsOf(onset),
     );
     const incident =
       newestIncident(candidates.filter((graph) => waitingIncidents.includes(graph))) ??
@@ -225,7 +217,6 @@ class Grouping {
     const existing = this.#incidentToJoin(event, links);
     if (existing !== undefined) return existing;
     const graph = new IncidentGraph(pause ?? event, this.#model.evidence.omissions);
-    this.#openGraphs.push(graph);
     this.#allGraphs.push(graph);
     return graph;
   }
@@ -233,38 +224,36 @@ class Grouping {
   #incidentToJoin(event: Event, links: readonly Link[]): IncidentGraph | undefined {
     const overload = links.find(({ cause }) => is(cause, 'machine.overloaded'))?.cause;
     if (overload !== undefined)
-      return this.#openGraphs.findLast((graph) => continuesEpisode(graph, overload, event));
+      return [...this.#openGraphs].findLast((graph) => continuesEpisode(graph, overload, event));
     const recurringIncident = event.group === undefined ? undefined : this.#incidentByGroup.get(event.group);
     if (recurringIncident !== undefined && event.timeMs - recurringIncident.lastMs < recurrenceMs)
       return recurringIncident;
-    const candidates = this.#openGraphs.filter((graph) => roleOf(event) === 'symptom' || !overloadOf(graph));
+    const candidates = [...this.#openGraphs].filter(
+      (graph) => roleOf(event) === 'symptom' || !overloadOf(graph),
+    );
     return (
-      this.#contextOf(links).flatMap((cause) => this.#openIncidentsByEvent.list(cause))[0] ??
+      this.#contextOf(links).flatMap((cause) => this.#openIncidentsOf(cause))[0] ??
       findSimultaneousIncident(event, candidates, this.#model)
     );
   }
 
-  #indexEvent(event: Event, graph: IncidentGraph): void {
-    this.#openIncidentsByEvent.add(event, graph);
-    this.incidentsByEvent.add(event, graph);
-  }
-
   #addToIncident(graph: IncidentGraph, event: Event, links: readonly Link[]): void {
+    this.#openGraphs.add(graph);
     const linksInGraph = (candidates: readonly Link[] = []) =>
       candidates.filter(({ cause }) => graph.links.has(cause));
     const existingLinks = linksInGraph(links);
     for (const context of this.#contextOf(links)) {
-      if (this.#openIncidentsByEvent.list(context).length > 0) continue;
+      if (this.#openIncidentsOf(context).length > 0) continue;
       const contextLinks = linksInGraph(this.#recordedLinks.get(context));
       graph.add(
         context,
         contextLinks.length === 0 && is(context, 'app.affected') ? existingLinks : contextLinks,
       );
-      this.#indexEvent(context, graph);
+      this.incidentsByEvent.add(context, graph);
     }
     const causes = [...new Set([...existingLinks, ...linksInGraph(links)])];
     graph.add(event, causes);
-    this.#indexEvent(event, graph);
+    this.incidentsByEvent.add(event, graph);
     if (causes.length === 0 && canOpenIncident(event)) graph.roots.push(event);
     if (event.group !== undefined && !overloadOf(graph)) this.#incidentByGroup.set(event.group, graph);
     const totalFailureKeys = this.#model.totalFailures
@@ -282,7 +271,7 @@ class Grouping {
    */
   #pausesOnlyPods([type, name]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
     if (type !== 'paused' || !graph.has('fault.injected')) return false;
-    const downSinceMs = this.#conditionLedger.find(['down', name]).at(-1)?.openedBy.timeMs;
+    const downSinceMs = this.#conditionLedger.find(['down', name]).at(-1)?.onset.timeMs;
     const latestTimeOf = (kind: Event['kind']) =>
       this.#suspects.index.latest(kind, `component/${name}`, event)?.timeMs ?? 0;
     return (
@@ -297,8 +286,8 @@ class Grouping {
       (is(event, 'component.added') && !event.inferred);
     const isStillDown = (kind: string) =>
       this.#model.totalFailures.some(
-        ({ componentKind, fromMs, toMs }) =>
-          componentKind === kind && fromMs <= event.timeMs && event.timeMs < toMs,
+        ({ componentKind, fromMs, returnMs }) =>
+          componentKind === kind && fromMs <= event.timeMs && event.timeMs < returnMs,
       );
     return (isBack ? [event.name] : componentsRemovedBy(event))
       .flatMap((name) => componentKindOf(name) ?? [])
@@ -325,8 +314,7 @@ class Grouping {
 /** Whether the rest of the cluster has to wait for a condition that a component reports about itself. */
 function affectsCluster([type]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
   if (!is(event, 'connection.lost', 'raft.leaderLost', 'raft.steppedDown')) return true;
-  if (graph.events('component.ended', 'component.silent').some(({ name }) => name === event.instance))
-    return false;
+  if (graph.losses().some(({ name }) => name === event.instance)) return false;
   // A leader that is cut off may step down after its successor's first commit.
   if (type === 'noLeader')
     return graph.events('raft.committed').every(({ timeMs }) => event.timeMs - timeMs >= lateReportMs);

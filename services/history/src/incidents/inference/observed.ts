@@ -2,7 +2,7 @@ import type { BlindSpot } from '../availability/blind-spots.js';
 import { type Extent, extentOf } from '../availability/extent.js';
 import type { MeasuredService, Measurements } from '../availability/measure.js';
 import { pointsIn, type ReadyEndpointCounts, readyEndpointCountsIn } from '../availability/readiness.js';
-import { clipStates, spansWithState, type TargetStates } from '../availability/states.js';
+import { clipStates, hasBeenDown, spansWithState, type TargetStates } from '../availability/states.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type BoundedSpan, clipSpans, mergeSpans, overlap, type Span } from '../model/spans.js';
 import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
@@ -30,6 +30,8 @@ export interface ObservedService extends Pick<MeasuredService, 'service' | 'port
   readonly extent: Extent;
 }
 
+const byStart = (a: BlindSpot, b: BlindSpot) => a.fromMs - b.fromMs || a.observer.localeCompare(b.observer);
+
 export function clipMeasurements(
   period: Span,
   { api, gateways, services, blindSpots }: Measurements,
@@ -40,11 +42,9 @@ export function clipMeasurements(
   return {
     api: clipStates(api, period),
     apiOutages: markApiBounds(outagesIn([api], period), model.api, api),
-    gateways: gateways
-      .map((gateway) => clipStates(gateway, period))
-      .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
+    gateways: gateways.map((gateway) => clipStates(gateway, period)).filter(hasBeenDown),
     services: services.filter(existsInPeriod).map((service) => clipServiceMeasurements(service, period)),
-    blindSpots: clipSpans(blindSpots, period),
+    blindSpots: clipSpans(blindSpots.toSorted(byStart), period),
   };
 }
 

@@ -1,7 +1,7 @@
 import type { Condition } from '../model/conditions.js';
 import { type Event, is } from '../model/events.js';
 import { carriesTraffic } from '../model/names.js';
-import { forever, type Span } from '../model/spans.js';
+import { forever } from '../model/spans.js';
 import { lateReportMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 
@@ -22,14 +22,9 @@ export interface Progress {
   readonly repair: Event | undefined;
   /** The time at which the last condition was closed. Infinite while a condition is open. */
   readonly repairedMs: number;
-  /**
-   * The period in which clients may suffer from the incident. For an injected fault, the period lasts until
-   * all conditions are closed.
-   */
-  readonly exposure: Span;
+  /** Until then, clients may suffer from the incident. For an injected fault, that is `repairedMs`. */
+  readonly exposedUntilMs: number;
 }
-
-const closedAtMs = ({ closedBy }: Condition) => closedBy?.timeMs ?? forever;
 
 export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Progress {
   const open = filterOpen(graph.conditions);
@@ -39,8 +34,8 @@ export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGra
     blocker === undefined ? extendToRoutingUpdate(graph, findLastClosingEvent(graph, blockers)) : undefined;
   const repair = open.length === 0 ? findLastClosingEvent(graph, graph.conditions) : undefined;
   const repairedMs = open.length === 0 ? (repair?.timeMs ?? graph.lastMs) : forever;
-  const toMs = graph.has('fault.injected') ? repairedMs : (recovery?.timeMs ?? repairedMs);
-  return { open, blocker, recovery, repair, repairedMs, exposure: { fromMs: graph.startMs, toMs } };
+  const exposedUntilMs = graph.has('fault.injected') ? repairedMs : (recovery?.timeMs ?? repairedMs);
+  return { open, blocker, recovery, repair, repairedMs, exposedUntilMs };
 }
 
 /** Returns the open conditions. If several have the same type and name, only the latest is returned. */
@@ -52,7 +47,7 @@ export function filterOpen(conditions: readonly Condition[]): Condition[] {
 function findLastClosingEvent(graph: IncidentGraph, conditions: readonly Condition[]): Event | undefined {
   return conditions
     .filter(({ closedBy }) => closedBy !== undefined && graph.links.has(closedBy))
-    .sort((a, b) => closedAtMs(a) - closedAtMs(b))
+    .sort((a, b) => a.toMs - b.toMs)
     .at(-1)?.closedBy;
 }
 
@@ -71,22 +66,22 @@ function findBlockingConditions(graph: IncidentGraph, allGraphs: readonly Incide
     if (!condition.blocks || (condition.type === 'appFailing' && !isAppIncident)) continue;
     if (isLoneFollower(condition, graph)) continue;
     const stableFromMs = (recoveredAtMs ?? forever) + simultaneousMs;
-    const { timeMs } = condition.openedBy;
+    const { timeMs } = condition.onset;
     const startsAfterRecovery = ({ startMs }: IncidentGraph) => stableFromMs < startMs && startMs <= timeMs;
     if (!isRecurring && stableFromMs < timeMs && allGraphs.some(startsAfterRecovery)) break;
     blockers.push(condition);
-    recoveredAtMs = Math.max(recoveredAtMs ?? 0, closedAtMs(condition));
+    recoveredAtMs = Math.max(recoveredAtMs ?? 0, condition.toMs);
   }
   return blockers;
 }
 
 /** Whether a member has lost a leader that the majority still follows. No client waits for its return. */
-function isLoneFollower({ openedBy }: Condition, graph: IncidentGraph): boolean {
-  if (!is(openedBy, 'raft.leaderLost')) return false;
-  const leader = openedBy.causes[0]?.subject;
+function isLoneFollower({ onset }: Condition, graph: IncidentGraph): boolean {
+  if (!is(onset, 'raft.leaderLost')) return false;
+  const leader = onset.causes[0]?.subject;
   return (
     !graph.has('raft.campaign', 'raft.steppedDown', 'raft.committed', 'raft.majorityLost') &&
-    !graph.events('component.ended', 'component.silent').some(({ subject }) => subject === leader)
+    !graph.losses().some(({ subject }) => subject === leader)
   );
 }
 
@@ -109,13 +104,11 @@ function extendToRoutingUpdate(graph: IncidentGraph, readyEvent: Event | undefin
   return routingUpdates.sort((a, b) => a.timeMs - b.timeMs).at(-1) ?? readyEvent;
 }
 
-/** Whether the incident is a fault that acts on requests or pods, and on no component. */
-export function isTrafficFault(graph: IncidentGraph): boolean {
-  return is(graph.root, 'fault.injected') && graph.root.targets.length === 0 && !graph.has('pod.deleted');
-}
-
 export function threatensTraffic(graph: IncidentGraph): boolean {
+  const { root } = graph;
+  // A fault without components acts on requests or pods.
+  if (is(root, 'fault.injected') && root.targets.length === 0 && !graph.has('pod.deleted')) return true;
   // A component that is told to stop closes its listeners before it exits.
   const components = [...graph.components(), ...graph.events('component.stopping').map(({ name }) => name)];
-  return isTrafficFault(graph) || graph.root.pods !== undefined || components.some(carriesTraffic);
+  return root.pods !== undefined || components.some(carriesTraffic);
 }

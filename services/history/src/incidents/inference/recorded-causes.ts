@@ -1,7 +1,9 @@
+import type { InferenceRule } from '@kubelab/history/incidents';
 import type { StepCause } from '@kubelab/telemetry';
-import type { Event } from '../model/events.js';
+import { type Event, is, isPauseCommand } from '../model/events.js';
+import { nameOf } from '../model/names.js';
+import { reactionMs } from '../model/tolerances.js';
 import type { Link } from './graph.js';
-import { ruleList } from './rules.js';
 import type { Suspect, Suspects } from './suspects.js';
 
 /**
@@ -20,19 +22,50 @@ export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
   return links.every((link) => suspects.isOutdated(link, effect)) ? [] : links;
 }
 
-/**
- * Returns the cause from the first rule that finds one. If that cause is a failure that has already ended, a
- * newer cause from a later rule takes precedence.
- */
+const isFault = (event: Event): boolean => is(event, 'fault.injected');
+const inferredBy = (rule: InferenceRule, suspect: Suspect | undefined) => suspect && { ...suspect, rule };
+
 function resolveReference(reference: StepCause, effect: Event, suspects: Suspects): Suspect | undefined {
-  let endedFailure: Suspect | undefined;
-  for (const { name, resolveReference } of ruleList) {
-    const suspect = resolveReference?.(reference, effect, suspects);
-    if (suspect === undefined) continue;
-    const link = { cause: suspect.cause, toMs: suspect.toMs, rule: suspect.isObserved ? undefined : name };
-    if (!suspect.hasEnded)
-      return link.cause.timeMs > (endedFailure?.cause.timeMs ?? -1) ? link : endedFailure;
-    endedFailure = link;
+  const { kind, subject, inferred } = reference;
+  if (kind !== 'failure') {
+    const cause = suspects.index.resolve(kind, reference, effect);
+    return cause && { cause, toMs: cause.timeMs, rule: inferred && 'reported-guess' };
   }
-  return endedFailure;
+  const stepDown = findStepDown(subject, effect, suspects);
+  if (stepDown !== undefined) return { cause: stepDown, toMs: stepDown.timeMs, rule: 'deposed-leader' };
+  const peer = nameOf(subject);
+  // A reporter that saw the connection close knows of the failure before history-0 does.
+  const failure =
+    suspects.findFailureOf(peer, effect) ??
+    (inferred ? undefined : suspects.findFailureOf(peer, effect, reactionMs));
+  const isObserved = !inferred && failure?.cause.kind !== 'component.silent';
+  const peerLink = isObserved ? failure : inferredBy('failed-peer', failure);
+  if (peerLink !== undefined && peerLink.toMs > effect.timeMs) return peerLink;
+  const action =
+    suspects.findActionOn(peer, effect, (onset) => is(onset, 'command.given')) ??
+    suspects.findActionOn(peer, effect, isFault);
+  // To a partitioned or paused component, all others appear unresponsive.
+  const ownFailure =
+    inferred &&
+    (suspects.findActionOn(effect.instance, effect, isFault) ??
+      suspects.findFailureOf(effect.instance, effect) ??
+      suspects.findActionOn(effect.instance, effect, isPauseCommand));
+  const link = inferredBy('active-fault', action) ?? inferredBy('failed-reporter', ownFailure);
+  // A failure that has already ended yields to a newer cause.
+  return link !== undefined && link.cause.timeMs > (peerLink?.cause.timeMs ?? -1) ? link : peerLink;
+}
+
+/**
+ * Returns the step-down that ended a leader's heartbeats. They continue until then if only its disk is
+ * stalled. If it lacks a majority, they may have been lost before, unless the follower's timer began later.
+ */
+function findStepDown(leader: string, timeout: Event, { index }: Suspects): Event | undefined {
+  const stepDown = is(timeout, 'raft.leaderLost') && index.latest('raft.steppedDown', leader, timeout);
+  const timeoutMs = 1_000 * Number.parseFloat(timeout.wait?.value ?? '');
+  if (!stepDown || stepDown.endsHere || Number.isNaN(timeoutMs)) return undefined;
+  const { causes, instance, timeMs } = stepDown;
+  const electedMs = index.latest('raft.elected', `member/${instance}`, timeout)?.timeMs ?? 0;
+  const endedHeartbeats =
+    causes.every(({ subject }) => subject === leader) || timeout.timeMs - timeMs >= timeoutMs;
+  return endedHeartbeats && electedMs < timeMs ? stepDown : undefined;
 }

@@ -54,7 +54,7 @@ export function findSimultaneousIncident(
   // recovery time that may already have been reported.
   const hasRecovered = (graph: IncidentGraph) => {
     if (roleOf(event) === 'symptom' || machineNameOf(event.instance) !== undefined) return false;
-    if (is(event, 'component.silent') && progressOf(graph, graphs).exposure.toMs < event.timeMs) return true;
+    if (is(event, 'component.silent') && progressOf(graph, graphs).exposedUntilMs < event.timeMs) return true;
     const sinceIncidentStart = { fromMs: graph.startMs, toMs: event.timeMs };
     return threatensApi(graph) && api.writes.some(({ toMs }) => covers(sinceIncidentStart, toMs));
   };

@@ -106,10 +106,10 @@ function reportedRisks({ service }: MeasuredService, { progress }: RiskContext):
 
 /** Returns the incidents on the path of the traffic, unless the Service was already failing before them. */
 function trafficRisks({ failing }: MeasuredService, { progress }: RiskContext): ServiceRisk[] {
-  return [...progress].flatMap(([owner, { exposure }]) => {
+  return [...progress].flatMap(([owner, { exposedUntilMs }]) => {
     const fromMs = earliestEffectMs(owner);
     const before = { fromMs: fromMs - detectionMs, toMs: fromMs };
     if (!threatensTraffic(owner) || failing.some((span) => overlap(span, before))) return [];
-    return { owner, fromMs, toMs: exposure.toMs + sampleGapMs, onsetMs: owner.startMs };
+    return { owner, fromMs, toMs: exposedUntilMs + sampleGapMs, onsetMs: owner.startMs };
   });
 }

@@ -11,6 +11,7 @@ import {
   failuresIn,
 } from './failures.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
+import { Multimap } from './multimap.js';
 import { componentKindOf, isComponentKind, isObserver } from './names.js';
 import { withComponentPeriods } from './periods/derive.js';
 import { cpuShortagesIn, isThrottled } from './periods/starvation.js';
@@ -25,6 +26,8 @@ import { dateByWriteOutages } from './write-outages.js';
  */
 export interface TotalFailure extends Disturbance {
   readonly componentKind: string;
+  /** When an instance was back. The failure lasts longer if that instance has to wait for a Lease. */
+  readonly returnMs: number;
 }
 
 /**
@@ -69,11 +72,7 @@ export function buildModel(evidence: Evidence): ClusterModel {
       }),
     ]),
     failures,
-    totalFailures: totalFailuresIn(
-      events,
-      failures.filter(({ onset }) => !onset.starvedBy),
-      components,
-    ),
+    totalFailures: totalFailuresIn(events, failures, evidence),
     actions: actionsIn(events),
     cpuShortages,
     briefPauses,
@@ -88,44 +87,41 @@ export function buildModel(evidence: Evidence): ClusterModel {
 function totalFailuresIn(
   events: readonly Event[],
   failures: readonly Failure[],
-  components: readonly string[],
+  evidence: Evidence,
 ): TotalFailure[] {
-  const downtimesOf = (name: string) =>
-    failures.filter(({ component }) => component === name).flatMap(downtimeOf);
-  const kinds = failures.flatMap(({ component }) =>
-    isObserver(component) ? [] : (componentKindOf(component) ?? []),
+  const byKind = Multimap.of(
+    failures.filter(({ component, onset }) => !isObserver(component) && !onset.starvedBy).flatMap(downtimeOf),
+    ({ onset }) => [componentKindOf(onset.name) ?? []].flat(),
   );
-  return [...new Set(kinds)].sort().flatMap((componentKind) => {
-    const memberships = membershipsOf(componentKind, events, components);
-    const downtimes = failures
-      .filter(({ component }) => isComponentKind(component, componentKind))
-      .flatMap(downtimeOf);
-    return mergeSpans(
-      collectPerMembership(memberships, (names) => intersectSpans(names.map(downtimesOf))),
-    ).flatMap((span) => {
-      const lastDowntime = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs);
-      return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };
+  return [...byKind.keys()].sort().flatMap((componentKind) => {
+    const downtimes = byKind.list(componentKind);
+    const spans = collectPerMembership(membershipsOf(componentKind, events, evidence.components), (names) =>
+      intersectSpans(names.map((name) => downtimes.filter(({ onset }) => onset.name === name))),
+    );
+    return mergeSpans(spans).flatMap((span) => {
+      const onset = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs)?.onset;
+      if (onset === undefined) return [];
+      const needsLease = isExit(onset) && ['scheduler', 'controller-manager'].includes(componentKind);
+      const toMs = needsLease ? takeoverMsAfter(span, componentKind, events, evidence) : span.toMs;
+      return { ...span, toMs, returnMs: span.toMs, componentKind, onset };
     });
   });
 }
 
-/**
- * Returns when a kind worked again after a total failure. A restarted scheduler or controller-manager may
- * first have to wait for the Lease of a dead instance to expire.
- */
-export function workingAgainMs(
-  { componentKind, onset, fromMs, toMs }: TotalFailure,
-  { events, evidence }: ClusterModel,
-): number {
-  if (!['scheduler', 'controller-manager'].includes(componentKind)) return toMs;
+/** A restarted scheduler or controller-manager may have to wait for the Lease of a dead one to expire. */
+function takeoverMsAfter(
+  { fromMs, toMs }: Span,
+  kind: string,
+  events: readonly Event[],
+  { nowMs }: Evidence,
+) {
   const period = { fromMs, toMs: toMs + expiryMs };
   const eventsOfKind = events.filter(
-    (event) => covers(period, event.timeMs) && isComponentKind(event.instance, componentKind),
+    (event) => covers(period, event.timeMs) && isComponentKind(event.instance, kind),
   );
-  if (!isExit(onset) || !eventsOfKind.some((event) => is(event, 'component.ready') && event.timeMs === toMs))
-    return toMs;
+  if (!eventsOfKind.some((event) => is(event, 'component.ready') && event.timeMs === toMs)) return toMs;
   const takeover = eventsOfKind.find((event) => is(event, 'lease.acquired'));
-  return Math.max(toMs, takeover?.timeMs ?? (evidence.nowMs < period.toMs ? forever : toMs));
+  return Math.max(toMs, takeover?.timeMs ?? (nowMs < period.toMs ? forever : toMs));
 }
 
 function isBriefPause(event: Event, cpuShortages: readonly Span[], api: ApiOutages): boolean {

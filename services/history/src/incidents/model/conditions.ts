@@ -1,5 +1,6 @@
 import type { StepKind } from '@kubelab/telemetry';
 import { componentsRemovedBy, type Event, isPauseCommand } from './events.js';
+import { beginningWith, type Disturbance } from './failures.js';
 import { Multimap } from './multimap.js';
 import { isComponentKind, nameOf } from './names.js';
 
@@ -36,13 +37,13 @@ export type ConditionKey = readonly [type: ConditionType, name: string];
  * A problem, such as "etcd has no leader", that one event opens and a later event closes. Unrelated to
  * Kubernetes status conditions.
  */
-export interface Condition {
+export interface Condition extends Disturbance {
   readonly type: ConditionType;
   readonly name: string;
   readonly blocks: boolean;
-  readonly openedBy: Event;
-  /** Set once, by `ConditionLedger`. */
+  /** `ConditionLedger` sets these two when it closes the condition. */
   closedBy?: Event;
+  toMs: number;
 }
 
 type KeysOfEvent = (event: Event) => ConditionKey[];
@@ -185,8 +186,8 @@ export class ConditionLedger {
     }
     if (event.kind === 'fault.healed') {
       keys.push(
-        ...this.find(['faultActive', event.name]).flatMap(({ openedBy }) =>
-          keyedByPartitionedNode('nodeCutOff')(openedBy),
+        ...this.find(['faultActive', event.name]).flatMap(({ onset }) =>
+          keyedByPartitionedNode('nodeCutOff')(onset),
         ),
       );
     }
@@ -198,7 +199,8 @@ export class ConditionLedger {
     const isNewProcess = event.kind === 'component.started';
     const obsoleteKeys = isNewProcess || event.kind === 'component.ended' ? processKeys(event.name) : [];
     for (const key of [...repairedKeys, ...obsoleteKeys]) {
-      for (const condition of this.find(key)) condition.closedBy = event;
+      for (const condition of this.find(key))
+        Object.assign(condition, { closedBy: event, toMs: event.timeMs });
       this.#openConditions.delete(key.join());
     }
     for (const key of componentsRemovedBy(event).flatMap(componentKeys)) this.#removedKeys.add(key.join());
@@ -213,7 +215,7 @@ export class ConditionLedger {
       .filter((key) => !this.#removedKeys.has(key.join()) && !isDetected(key))
       .map((key) => {
         const [type, name] = key;
-        const condition = { type, name, blocks: blocksRecoveryByType[type], openedBy: event };
+        const condition = { type, name, blocks: blocksRecoveryByType[type], ...beginningWith(event) };
         this.#openConditions.add(key.join(), condition);
         return condition;
       });

@@ -1,11 +1,12 @@
 import { type Event, is, isAbout, isPauseCommand } from './events.js';
-import { Multimap } from './multimap.js';
 import { forever, type Span } from './spans.js';
 
 /** The period of a failure, fault, command or CPU shortage. `onset` is the event that started it. */
 export interface Disturbance extends Span {
   readonly onset: Event;
 }
+
+export const beginningWith = (onset: Event): Disturbance => ({ onset, fromMs: onset.timeMs, toMs: forever });
 
 /** A period in which a component did not serve. The failures of one component never overlap. */
 export interface Failure extends Disturbance {
@@ -65,9 +66,14 @@ export function failuresIn(events: readonly Event[]): Failure[] {
     } else if (nextState !== undefined) {
       if (currentFailure !== undefined)
         finishedFailures.push({ ...currentFailure, toMs: timeMs, end: event });
-      const newPeriod = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
       if (nextState === 'serving') openFailures.delete(component);
-      else openFailures.set(component, { ...newPeriod, mode: nextState });
+      else
+        openFailures.set(component, {
+          ...beginningWith(event),
+          component,
+          sightings: [event],
+          mode: nextState,
+        });
     }
   }
   return [...finishedFailures, ...openFailures.values()].sort((a, b) => a.fromMs - b.fromMs);
@@ -86,30 +92,28 @@ export interface Action extends Disturbance {
  * target is resumed, ready or removed.
  */
 export function actionsIn(events: readonly Event[]): Action[] {
-  const finishedActions: Action[] = [];
-  const openActions = new Multimap<string, Action>();
-  const close = (key: string, toMs: number, shouldClose: (action: Action) => boolean = () => true) => {
-    const actions = openActions.list(key);
-    finishedActions.push(...actions.filter(shouldClose).map((action) => ({ ...action, toMs })));
-    openActions.set(
-      key,
-      actions.filter((action) => !shouldClose(action)),
-    );
+  const actions: (Action & { toMs: number })[] = [];
+  const close = ({ timeMs }: Event, matches: (action: Action) => boolean) => {
+    for (const action of actions) if (action.toMs === forever && matches(action)) action.toMs = timeMs;
   };
   for (const event of events) {
-    const { subject, name, targets, timeMs } = event;
-    const newPeriod = { onset: event, fromMs: timeMs, toMs: forever };
-    if (is(event, 'fault.injected')) openActions.add(subject, { ...newPeriod, targets });
-    if (is(event, 'fault.healed')) close(subject, timeMs);
-    if (is(event, 'component.ready', 'component.removed')) close(name, timeMs);
-    for (const target of targets) {
-      if (is(event, 'command.given')) openActions.add(target, { ...newPeriod, targets: [target] });
-      // 'command.mended' is a command that repairs a component, such as `kubelab resume`.
-      if (is(event, 'command.mended')) close(target, timeMs, ({ onset }) => isPauseCommand(onset));
-    }
+    const { subject, name, targets } = event;
+    if (is(event, 'fault.injected')) actions.push({ ...beginningWith(event), targets });
+    if (is(event, 'command.given'))
+      actions.push(...targets.map((target) => ({ ...beginningWith(event), targets: [target] })));
+    if (is(event, 'fault.healed')) close(event, ({ onset }) => onset.subject === subject);
+    if (is(event, 'component.ready', 'component.removed'))
+      close(event, (action) => is(action.onset, 'command.given') && action.targets.includes(name));
+    // 'command.mended' is a command that repairs a component, such as `kubelab resume`.
+    if (is(event, 'command.mended'))
+      close(event, ({ onset, targets: [target = ''] }) => isPauseCommand(onset) && targets.includes(target));
   }
-  return [...finishedActions, ...[...openActions.values()].flat()].sort((a, b) => a.fromMs - b.fromMs);
+  return actions;
 }
+
+/** A fault without a component or a pod acts on requests. */
+export const actsOnRequests = ({ targets, onset }: Action): boolean =>
+  targets.length === 0 && !onset.pods?.length;
 
 /**
  * Returns the part of a failure in which the component served no requests, if any. A component that stops

@@ -43,7 +43,7 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
     return { subject, severity: 'unknown', text: unknownApiImpact };
   }
   const failedServers = graph
-    .events('component.ended', 'component.silent')
+    .losses()
     .flatMap(({ name }) => (isComponentKind(name, 'apiserver', 'endpoint') ? name : []));
   if (failedServers.length === 0) return { subject, severity: 'up', text: 'The API stayed up' };
   const text = `The API stayed up, but clients of ${listText([...new Set(failedServers)])} had to reconnect`;

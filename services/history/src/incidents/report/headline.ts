@@ -1,5 +1,5 @@
 import { formatTimeSpan } from '@kubelab/history/incident-text';
-import type { DockerAction, StepKind } from '@kubelab/telemetry';
+import type { StepKind } from '@kubelab/telemetry';
 import { pluralize } from '@kubelab/world/helpers';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
@@ -9,22 +9,16 @@ import { componentKindOf, isComponentKind, machineNameOf, nameOf } from '../mode
 import { listText } from './phrases.js';
 import { eventText } from './steps.js';
 
-const commandVerbs: Readonly<Record<string, string>> = {
+/** The verbs of kubelab's commands and of Docker's actions. */
+const actionVerbs: Readonly<Record<string, string>> = {
   kill: 'killed',
   pause: 'paused',
   stop: 'stopped',
   restart: 'restarted',
   remove: 'removed',
   replace: 'replaced',
-  expire: 'given an expired certificate',
-};
-
-const dockerVerbs: Readonly<Record<DockerAction, string>> = {
-  kill: 'killed',
-  remove: 'removed',
-  stop: 'stopped',
-  pause: 'paused',
   disconnect: 'disconnected',
+  expire: 'given an expired certificate',
 };
 
 const failureVerbs: Readonly<Partial<Record<StepKind, string>>> = {
@@ -104,11 +98,10 @@ function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline):
 }
 
 function describeOverload(shortages: readonly Event[]): Headline {
+  const throttled = shortages.filter(({ cpuLimit }) => cpuLimit !== undefined);
   // All reports of one incident have the same limit.
-  const { cpuLimit } = shortages.find((shortage) => shortage.cpuLimit !== undefined) ?? {};
-  const names = [
-    ...new Set(shortages.flatMap((shortage) => (shortage.cpuLimit === undefined ? [] : shortage.instance))),
-  ];
+  const cpuLimit = throttled[0]?.cpuLimit;
+  const names = [...new Set(throttled.map(({ instance }) => instance))];
   const title =
     cpuLimit === undefined
       ? 'the machine was short of CPU time'
@@ -172,8 +165,7 @@ function reasonOf(graph: IncidentGraph): string {
 const isPassive = (event: Event) => is(event, 'command.given') || event.dockerAction !== undefined;
 
 function verbOf(event: Event): string | undefined {
-  if (event.dockerAction !== undefined) return dockerVerbs[event.dockerAction];
-  return is(event, 'command.given') ? commandVerbs[event.name] : failureVerbs[event.kind];
+  return isPassive(event) ? actionVerbs[event.dockerAction ?? event.name] : failureVerbs[event.kind];
 }
 
 const failedNamesOf = (event: Event) => (is(event, 'command.given') ? event.targets : [event.name]);

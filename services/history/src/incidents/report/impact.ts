@@ -1,16 +1,19 @@
 import type { IncidentImpact } from '@kubelab/history/availability';
+import { groupBy } from '@kubelab/world/helpers';
 import type { BlindSpot } from '../availability/blind-spots.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
+import type { Condition } from '../model/conditions.js';
 import { type Event, is, mayBeDatedLate, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { isInDockerRecord } from '../model/periods/starvation.js';
-import { forever, intersectSpans, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
+import { intersectSpans, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
 import { reactionMs } from '../model/tolerances.js';
 import { apiCaveats, describeApiImpact, slownessLines } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { leaderLines } from './leader-line.js';
+import { conditionText } from './open-problems.js';
 import { durationText, listText } from './phrases.js';
 import { serviceCaveats, serviceLines } from './service-lines.js';
 
@@ -90,17 +93,14 @@ function withDuration(
   };
 }
 
-/** Returns the periods in which a component could not list or watch a kind. */
-function stallsIn({ conditions }: Assessment['graph']) {
-  return conditions
-    .filter(({ type }) => type === 'stalled')
-    .map(({ name, openedBy: { timeMs, controllers = [], wording }, closedBy }) => ({
-      fromMs: timeMs,
-      toMs: closedBy?.timeMs ?? forever,
-      instance: name,
-      controllers,
-      title: wording?.title ?? `${name} is stalled`,
-    }));
+/** Describes problems by the titles that their reporters have given them. */
+function titledLines(problems: readonly Condition[], nowMs: number): ImpactLine[] {
+  return [...groupBy(problems, conditionText)].map(([title, spans]) => ({
+    subject: spans[0].name,
+    severity: 'degraded',
+    lengthMs: totalDurationMs(mergeSpans(spans), nowMs),
+    text: `${title} (${durationText(mergeSpans(spans), nowMs)})`,
+  }));
 }
 
 const noReplacementLine: ImpactLine = {
@@ -152,7 +152,7 @@ function componentOutageLines(assessment: Assessment, model: ClusterModel): Impa
   const outageEndTimesMs = services.flatMap(({ outages }) => outages.at(-1)?.toMs ?? []);
   const firstServedAtMs = outageEndTimesMs.length === 0 ? 0 : Math.min(...outageEndTimesMs);
   const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > firstServedAtMs;
-  const stalls = stallsIn(graph);
+  const stalls = graph.conditionsOf('stalled');
   const byKind = Multimap.of(totalFailures.filter(isNotable), ({ componentKind }) => [componentKind]);
   const componentLines = [...byKind].flatMap(([kind, spans]) => {
     const line = isProxyInKernel && kind === 'kube-proxy' ? undefined : totalFailureLines[kind];
@@ -177,20 +177,14 @@ function componentOutageLines(assessment: Assessment, model: ClusterModel): Impa
       return withDuration({ subject: `DNS and Services on ${node}`, severity: 'down', text }, spans, nowMs);
     },
   );
-  const stallLines = [...Multimap.of(stalls, ({ title }) => [title])].map(
-    ([title, spans]): ImpactLine => ({
-      subject: spans[0]?.instance ?? title,
-      severity: 'degraded',
-      lengthMs: totalDurationMs(mergeSpans(spans), nowMs),
-      text: `${title} (${durationText(mergeSpans(spans), nowMs)})`,
-    }),
-  );
-  const replacementStalls = stalls.filter(({ controllers }) => controllers.includes('replicaset'));
+  const replacementStalls = stalls.filter(({ onset }) => onset.controllers?.includes('replicaset'));
   return [
     ...componentLines,
     ...leaderLines(assessment, model, isNotable),
-    ...(replacementStalls.length === 0 ? [] : [withDuration(noReplacementLine, replacementStalls, nowMs)]),
-    ...stallLines,
+    ...(replacementStalls.length === 0
+      ? []
+      : [withDuration(noReplacementLine, mergeSpans(replacementStalls), nowMs)]),
+    ...titledLines(stalls, nowMs),
     ...nodeLines,
   ];
 }
@@ -198,16 +192,9 @@ function componentOutageLines(assessment: Assessment, model: ClusterModel): Impa
 /** Describes the failed checks of a scenario, and the broken objects whose traffic is not measured. */
 function symptomLines({ symptoms, services, failedChecks }: Assessment, nowMs: number): ImpactLine[] {
   const measuredSubjects = services.map((impact) => `service/${impact.measured.service}`);
-  const byTitle = Multimap.of(symptoms, ({ onset }) =>
-    measuredSubjects.includes(onset.subject) ? [] : [onset.wording?.title ?? onset.subject],
-  );
-  const lines = [...byTitle].map(
-    ([title, spans]): ImpactLine => ({
-      subject: spans[0]?.onset.subject ?? title,
-      severity: 'degraded',
-      lengthMs: totalDurationMs(mergeSpans(spans), nowMs),
-      text: `${title} (${durationText(mergeSpans(spans), nowMs)})`,
-    }),
+  const lines = titledLines(
+    symptoms.filter(({ name }) => !measuredSubjects.includes(name)),
+    nowMs,
   );
   const failedCheckLine: ImpactLine = {
     subject: "a scenario's check",

@@ -176,31 +176,17 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImp
     servers: notableServerStalls(assessment, model)
       .slice(0, intervalsMax)
       .map((span) => ({ server: span.server, ...intervalOf(span) })),
-    services: services
-      .slice(0, servicesMax)
-      .map(
-        ({
-          measured,
-          down,
-          degraded,
-          noPod,
-          failing,
-          possiblyDown,
-          failed,
-          succeeded,
-          isRecoveryObserved,
-        }) => ({
-          service: measured.service,
-          down: limitIntervals(down),
-          degraded: limitIntervals(degraded),
-          noPod: limitIntervals(noPod),
-          failing: limitIntervals(failing),
-          possiblyDown: possiblyDown.length > 0 ? limitIntervals(possiblyDown) : undefined,
-          failed,
-          succeeded,
-          isRecoveryObserved,
-        }),
-      ),
+    services: services.slice(0, servicesMax).map((impact) => ({
+      service: impact.measured.service,
+      down: limitIntervals(impact.down),
+      degraded: limitIntervals(impact.degraded),
+      noPod: limitIntervals(impact.noPod),
+      failing: limitIntervals(impact.failing),
+      possiblyDown: impact.possiblyDown.length > 0 ? limitIntervals(impact.possiblyDown) : undefined,
+      failed: impact.failed,
+      succeeded: impact.succeeded,
+      isRecoveryObserved: impact.isRecoveryObserved,
+    })),
     unexplainedServices:
       unexplainedServices.length > 0 ? unexplainedServices.slice(0, servicesMax) : undefined,
     timelines: [observed.api, ...observed.gateways, ...ports]

@@ -2,6 +2,7 @@
 
 import { formatTimeSpan } from '@kubelab/history/incident-text';
 import type { Assessment } from '../inference/assessment.js';
+import { missingKindOf } from '../inference/delays.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Event, is, mayBeDatedLate, sortByTime } from '../model/events.js';
@@ -34,13 +35,13 @@ export function notesOf(
   const stalledServer = byServer.find(({ toMs }) => toMs > (recoveredAtMs ?? forever) + reactionMs)?.server;
   if (writes.length === 0 && stalledServer !== undefined)
     notes.push(`The components recovered by leaving ${stalledServer}, whose stall continued.`);
-  const quorumLoss = graph.conditions.find(({ type }) => type === 'noQuorum');
+  const quorumLoss = graph.conditionsOf('noQuorum')[0];
   if (quorumLoss !== undefined && !graph.has('cluster.ended')) {
-    const bound = graph.events('component.ended', 'component.silent').some(mayBeDatedLate) ? 'at least ' : '';
+    const bound = graph.losses().some(mayBeDatedLate) ? 'at least ' : '';
     notes.push(
       quorumLoss.closedBy === undefined
         ? 'etcd cannot regain its quorum until a member comes back.'
-        : `etcd had no quorum for ${bound}${formatTimeSpan(quorumLoss.closedBy.timeMs - quorumLoss.openedBy.timeMs)}.`,
+        : `etcd had no quorum for ${bound}${formatTimeSpan(quorumLoss.toMs - quorumLoss.fromMs)}.`,
     );
   }
   notes.push(...reconnectionNotes(assessment), ...uncertaintyNotes(graph));
@@ -96,13 +97,11 @@ function uncertaintyNotes({ root, links }: IncidentGraph): string[] {
 
 /** Names the failures of other incidents without which a quorum or a last instance would have remained. */
 function earlierFailureNotes(graph: IncidentGraph, { failures }: ClusterModel): string[] {
-  const names = graph.conditions
-    .filter(({ type }) => type === 'noQuorum' || type === 'noInstance')
-    .flatMap(({ type, name, openedBy }) =>
+  const names = graph
+    .conditionsOf('noQuorum', 'noInstance')
+    .flatMap((loss) =>
       failures.filter(
-        (failure) =>
-          isComponentKind(failure.component, type === 'noQuorum' ? 'etcd-raft' : name) &&
-          covers(failure, openedBy.timeMs),
+        (failure) => isComponentKind(failure.component, missingKindOf(loss)) && covers(failure, loss.fromMs),
       ),
     )
     .flatMap(({ component }) => (graph.components().includes(component) ? [] : component));
@@ -153,11 +152,8 @@ function findManualRepair({ graph, progress, api }: Assessment): Event | undefin
     )
   )
     return undefined;
-  const blockingCondition = graph.conditions.findLast(
-    ({ type }) => type === 'noQuorum' || type === 'noInstance',
-  );
   let repair: Event | undefined;
-  let event = blockingCondition?.closedBy ?? progress.recovery;
+  let event = graph.conditionsOf('noQuorum', 'noInstance').at(-1)?.closedBy ?? progress.recovery;
   // The member that restores the quorum may belong to another incident.
   const member = event?.kind === 'raft.majorityBack' ? event.causes[1] : undefined;
   if (event !== undefined && member !== undefined && graph.root.subject !== 'command/restore') {

@@ -18,7 +18,7 @@ const podTexts: Readonly<Partial<Record<StepKind, (name: string) => string>>> = 
   'pod.bound': (name) => `the new pod ${name} is not ready`,
 };
 
-const conditionTexts: Readonly<Record<ConditionType, (name: string, openedBy: Event) => string>> = {
+const conditionTexts: Readonly<Record<ConditionType, (name: string, onset: Event) => string>> = {
   faultActive: (name) => `fault ${name} is active`,
   paused: (name) => `${name} is paused`,
   down: (name) => `${name} is down`,
@@ -41,8 +41,7 @@ const conditionTexts: Readonly<Record<ConditionType, (name: string, openedBy: Ev
   appFailing: (name, { wording }) => wording?.title ?? `${name} does not work`,
 };
 
-export const conditionText = ({ type, name, openedBy }: Condition): string =>
-  conditionTexts[type](name, openedBy);
+export const conditionText = ({ type, name, onset }: Condition): string => conditionTexts[type](name, onset);
 
 const stateTexts: Readonly<Record<PresentState, string>> = {
   down: 'is down',
@@ -66,7 +65,7 @@ export function openProblemsOf(
     if (type === 'down' || type === 'unresponsive')
       return `${name} ${stateTexts[presentStateOf(name, model) ?? type]}`;
     if (type === 'disconnected') {
-      const clients = clientsByServer.list(nameOf(name)).map(({ openedBy }) => openedBy.instance);
+      const clients = clientsByServer.list(nameOf(name)).map(({ onset }) => onset.instance);
       return `${listText(clients)} cannot reach any ${nameOf(name)}`;
     }
     if (

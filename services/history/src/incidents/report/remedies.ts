@@ -25,7 +25,7 @@ export function remediesOf(
 ): string[] {
   const blockers = delays.flatMap(({ toMs, cause }) => (toMs === forever ? cause : []));
   const remedies = [...blockers, graph, ...contributors].flatMap((incident) => [
-    ...diagnosedFailuresOf(incident).flatMap(({ openedBy }) => openedBy.wording?.remedy?.split('. ') ?? []),
+    ...diagnosedFailuresOf(incident).flatMap(({ onset }) => onset.wording?.remedy?.split('. ') ?? []),
     ...(isStale ? [] : componentRemedies(incident, model)),
     ...otherRemedies(incident, model),
   ]);
@@ -35,17 +35,15 @@ export function remediesOf(
     .map((text) => (model.evidence.isCompose ? rewriteCommands(text, composeInvocations) : text));
 }
 
-function openNamesOf({ conditions }: IncidentGraph, ...types: readonly ConditionType[]): string[] {
-  return [...new Set(filterOpen(conditions).flatMap(({ type, name }) => (types.includes(type) ? name : [])))];
+function openNamesOf(graph: IncidentGraph, ...types: readonly ConditionType[]): string[] {
+  return [...new Set(filterOpen(graph.conditionsOf(...types)).map(({ name }) => name))];
 }
 
 /**
  * Returns the failures of components that have reported why they cannot run. A restart does not help them.
  */
-function diagnosedFailuresOf({ conditions }: IncidentGraph): Condition[] {
-  return conditions.filter(
-    ({ type, openedBy, closedBy }) => type === 'down' && !closedBy && openedBy.wording?.remedy !== undefined,
-  );
+function diagnosedFailuresOf(graph: IncidentGraph): Condition[] {
+  return graph.conditionsOf('down').filter(({ onset, closedBy }) => !closedBy && onset.wording?.remedy);
 }
 
 /** Chooses each command by the component's current state, which may differ from its original failure. */
@@ -140,13 +138,13 @@ function suggestStart(graph: IncidentGraph, names: readonly string[], { evidence
 }
 
 function otherRemedies(graph: IncidentGraph, { evidence }: ClusterModel): string[] {
-  return filterOpen(graph.conditions).flatMap(({ type, name, openedBy }) => {
+  return filterOpen(graph.conditions).flatMap(({ type, name, onset }) => {
     if (type === 'down') return [];
-    if (openedBy.wording?.remedy !== undefined) return openedBy.wording.remedy;
+    if (onset.wording?.remedy !== undefined) return onset.wording.remedy;
     if (type === 'paused') return `To resume ${name}, run: kubelab resume ${name}`;
     if (type === 'faultActive') return `To heal the fault, run: kubelab chaos heal ${name}`;
-    const isOverdue = is(openedBy, 'pod.bound') && evidence.nowMs - openedBy.timeMs > detectionMs;
-    if (!isOverdue && !is(openedBy, 'pod.unschedulable')) return [];
+    const isOverdue = is(onset, 'pod.bound') && evidence.nowMs - onset.timeMs > detectionMs;
+    if (!isOverdue && !is(onset, 'pod.unschedulable')) return [];
     return [
       `To see what the new pod is waiting for, run: kubelab why ${name}`,
       ...(isOverdue ? openNamesOf(graph, 'nodeNotReady') : []).map(

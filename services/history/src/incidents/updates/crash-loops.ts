@@ -86,9 +86,9 @@ function removableMiddleOf(
   const removableEvents = new Set(
     middleEvents.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)),
   );
-  for (const { openedBy } of progress.open) removableEvents.delete(openedBy);
-  for (const { openedBy, closedBy } of graph.conditions) {
-    if (closedBy !== undefined && !removableEvents.has(openedBy)) removableEvents.delete(closedBy);
+  for (const { onset } of progress.open) removableEvents.delete(onset);
+  for (const { onset, closedBy } of graph.conditions) {
+    if (closedBy !== undefined && !removableEvents.has(onset)) removableEvents.delete(closedBy);
   }
   if (removableEvents.size < batchMin) return undefined;
   const samples = services.flatMap(({ failures }) => failures).filter(({ toMs }) => covers(period, toMs));

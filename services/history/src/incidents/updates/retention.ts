@@ -1,5 +1,7 @@
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
+import { pointsIn } from '../availability/readiness.js';
 import type { Analysis } from '../explain.js';
+import { allSpansOf } from '../inference/api-impact.js';
 import { isAbout, roleOf } from '../model/events.js';
 import type { Evidence, EvidenceRecord } from '../model/evidence.js';
 import { Multimap } from '../model/multimap.js';
@@ -53,19 +55,18 @@ export function withoutItems(evidence: Evidence, items: ReadonlySet<EvidenceItem
 }
 
 /** Returns the items before the end of the period, and the endpoints that Services had during it. */
-export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): RetainedEvidence {
+export function selectRetained(evidence: Evidence, period: Span): RetainedEvidence {
   const samples = samplesIn(evidence).sort((a, b) => a.toMs - b.toMs);
   const excessSamples = new Set<EvidenceItem>(samples.slice(0, -samplesMax));
-  const oldEvidence = filterEvidence(evidence, (item) => timeOf(item) < toMs && !excessSamples.has(item));
-  const pointsInPeriod = <Point extends { readonly timeMs: number }>(points: readonly Point[]): Point[] =>
-    points
-      .filter(({ timeMs }, index) => timeMs < toMs && (points[index + 1]?.timeMs ?? forever) >= fromMs)
-      .slice(-endpointChangesMax);
+  const oldEvidence = filterEvidence(
+    evidence,
+    (item) => timeOf(item) < period.toMs && !excessSamples.has(item),
+  );
   const services = oldEvidence.services
     .map((service) => ({
       ...service,
-      endpoints: pointsInPeriod(service.endpoints),
-      backends: pointsInPeriod(service.backends ?? []),
+      endpoints: pointsIn(service.endpoints, period).slice(-endpointChangesMax),
+      backends: pointsIn(service.backends ?? [], period).slice(-endpointChangesMax),
     }))
     .filter(({ endpoints }) => endpoints.some(({ isDeleted }) => !isDeleted));
   return { ...oldEvidence, services, omissions: evidence.omissions };
@@ -119,14 +120,7 @@ export function findNeededItems(
   const { records, apiConnections = [] } = analysis.model.evidence;
   const apiOutages = mergeSpans(
     trackedIncidents
-      .flatMap(({ assessment: { api } }) => [
-        ...api.writes,
-        ...api.reads,
-        ...api.byServer,
-        ...api.slow,
-        ...api.futileWaits,
-        ...api.slowAfterwards,
-      ])
+      .flatMap(({ assessment }) => allSpansOf(assessment.api))
       .map((span) => widenSpan(span, simultaneousMs)),
   );
   return new Set<EvidenceItem>([

@@ -120,14 +120,11 @@ export class IncidentArchive implements Part {
 
   async read(id: number): Promise<StoredIncident | undefined> {
     const entry = this.#entries.get(id);
-    return entry && (entry.unsaved ?? (await this.#readFile(entry.summary)));
-  }
-
-  async #readFile(summary: IncidentSummary): Promise<StoredIncident | undefined> {
-    const [block] = decodeBlocks(await this.#world.disk.readFile(this.#pathOf(summary.id)));
+    if (entry === undefined || entry.unsaved !== undefined) return entry?.unsaved;
+    const [block] = decodeBlocks(await this.#world.disk.readFile(this.#pathOf(id)));
     if (block === undefined) return undefined;
     const { steps, omitted }: { steps: StoredStep[]; omitted: number } = JSON.parse(block.body.toString());
-    return { ...summary, steps: steps.map(convertStep), omitted };
+    return { ...entry.summary, steps: steps.map(convertStep), omitted };
   }
 
   /** Adds or replaces an incident in memory. The file is written by save(). */

@@ -4,7 +4,6 @@
 import type { Availability } from '@kubelab/history/availability';
 import { type Measurements, measureAvailability, targetsOf } from './availability/measure.js';
 import {
-  clipStates,
   hasBeenDown,
   notObserved,
   spansWithState,
@@ -115,14 +114,10 @@ export function availabilityIn(
   const recordedSpan = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
   const expiredSpan = { ...notObserved, fromMs: 0, toMs: recordedSpan.fromMs };
   const futureSpan = { ...notObserved, fromMs: recordedSpan.toMs, toMs: forever };
-  const timelineOf = (states: TargetStates) =>
-    toTimeline(
-      clipStates(
-        { ...states, spans: [expiredSpan, ...clipSpans(states.spans, recordedSpan), futureSpan] },
-        period,
-      ),
-      timelineIntervalsMax,
-    );
+  const timelineOf = (states: TargetStates) => {
+    const spans = clipSpans([expiredSpan, ...clipSpans(states.spans, recordedSpan), futureSpan], period);
+    return toTimeline({ ...states, spans }, timelineIntervalsMax);
+  };
   return {
     api: {
       noWrites: intervalsInPeriod(model.api.writes),

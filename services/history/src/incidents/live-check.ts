@@ -62,26 +62,13 @@ export class LiveCheck {
 
   #closingStep(condition: Condition, timeMs: number): StepRecord {
     const { type, name } = condition;
+    const fields = { timeMs, inferred: true } as const;
     if (type === 'down' || type === 'unresponsive') {
       const text = 'is found running and ready';
-      return {
-        kind: 'component.ready',
-        subject: `component/${name}`,
-        instance: name,
-        text,
-        timeMs,
-        inferred: true,
-      };
+      return { kind: 'component.ready', subject: `component/${name}`, instance: name, text, ...fields };
     }
     const { instance } = this.#dependencies;
     const text = `finds that this is no longer true: ${conditionText(condition)}`;
-    return {
-      kind: 'condition.cleared',
-      subject: `condition/${type}/${name}`,
-      instance,
-      text,
-      timeMs,
-      inferred: true,
-    };
+    return { kind: 'condition.cleared', subject: `condition/${type}/${name}`, instance, text, ...fields };
   }
 }

@@ -45,8 +45,10 @@ export class LiveState {
         return this.#hasInstanceInRole('etcd-raft', 'leader');
       case 'leaseVacant':
         return this.#hasInstanceInRole(componentKindOf(onset.instance) ?? '', 'active');
-      case 'stalled':
-        return this.#isFreeOfStalls(name);
+      case 'stalled': {
+        const status = await this.#statusOf(name);
+        return status !== undefined && !status.conditions?.some(({ stall }) => stall);
+      }
       case 'nodeUndetected':
       case 'nodeNotReady':
       case 'evictionPending':
@@ -61,11 +63,11 @@ export class LiveState {
 
   #isReady(name: string): Promise<boolean> {
     const ask = async () => {
-      const client = this.#sources.list().find((source) => source.name === name)?.client;
-      if (!client?.connected) return false;
+      const client = this.#connectionTo(name);
       // The supervisor has no debug service, and is ready as soon as it listens.
-      if (name === 'supervisor') return true;
-      return client.call(debugMethods.ready, null, callOptions);
+      return (
+        client !== undefined && (name === 'supervisor' || client.call(debugMethods.ready, null, callOptions))
+      );
     };
     const result = this.#readiness.get(name) ?? ask();
     this.#readiness.set(name, result);
@@ -73,19 +75,18 @@ export class LiveState {
   }
 
   async #hasInstanceInRole(kind: string, role: string): Promise<boolean> {
-    for (const { name, client } of this.#sources.list()) {
-      if (!isComponentKind(name, kind) || !client.connected) continue;
-      const status = await client.call(debugMethods.status, null, callOptions);
-      if (status.role === role) return this.#isReady(name);
-    }
+    for (const { name } of this.#sources.list())
+      if (isComponentKind(name, kind) && (await this.#statusOf(name))?.role === role)
+        return this.#isReady(name);
     return false;
   }
 
-  async #isFreeOfStalls(name: string): Promise<boolean> {
-    const client = this.#sources.list().find((source) => source.name === name)?.client;
-    if (!client?.connected) return false;
-    const { conditions = [] } = await client.call(debugMethods.status, null, callOptions);
-    return conditions.every(({ stall }) => stall === undefined);
+  async #statusOf(name: string) {
+    return this.#connectionTo(name)?.call(debugMethods.status, null, callOptions);
+  }
+
+  #connectionTo(name: string) {
+    return this.#sources.list().find((source) => source.name === name && source.client.connected)?.client;
   }
 
   /** history-0 has the permission to list objects, but not to get them. */

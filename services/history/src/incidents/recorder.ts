@@ -23,7 +23,6 @@ import { LiveCheck } from './live-check.js';
 import { LiveState } from './live-state.js';
 import { isComponentKind } from './model/names.js';
 import { intervalOf, overlap } from './model/spans.js';
-import type { EvidenceSource } from './updates/tracker.js';
 import { type Watcher, watchSources } from './watcher.js';
 
 const periodDefaultMs = 900_000;
@@ -39,7 +38,7 @@ const stepsBytesMax = 16 * 2 ** 20;
 
 /**
  * Starts the recorder that stores trace steps, derives incidents from them, and serves incident and
- * availability queries. Service measurements come from one of the `otherRecorders`.
+ * availability queries. Service measurements come from one of the `otherRecorders`, which start later.
  */
 export async function recordIncidents(
   context: RecorderContext,
@@ -52,7 +51,6 @@ export async function recordIncidents(
   const bytesMax = Math.floor(limits.bytesMax * incidentsShare);
   const archive = await IncidentArchive.open(world, `${folder.path}/incidents`, { ...limits, bytesMax });
   folder.add('incidents', archive);
-  const loadEvidence = createEvidenceLoader(context, stepLog, otherRecorders);
   const liveCheck = new LiveCheck({
     instance: context.telemetry.instance,
     nowMs: () => context.telemetry.tracer.nowMs(),
@@ -68,7 +66,10 @@ export async function recordIncidents(
     archive,
     log: context.telemetry.log,
     loadClusterEvidence: async (period) => ({
-      ...(await loadEvidence(period)),
+      ...(await loadEvidence(context, stepLog, period.sinceMs)),
+      ...(await otherRecorders
+        .find((recorder) => recorder.readServiceMeasurements)
+        ?.readServiceMeasurements?.(period)),
       containers: watcher?.containers(),
       dockerCoverage: context.compose && docker.coverage,
     }),
@@ -179,18 +180,11 @@ function createMethods(
   };
 }
 
-function createEvidenceLoader(
-  context: RecorderContext,
-  stepLog: SegmentLog,
-  otherRecorders: readonly Recorder[],
-): EvidenceSource['loadClusterEvidence'] {
+async function loadEvidence(context: RecorderContext, stepLog: SegmentLog, sinceMs: number) {
   const { folder, gaps, sources } = context;
-  return async (period) => ({
+  return {
     services: [],
-    ...(await otherRecorders
-      .find((recorder) => recorder.readServiceMeasurements)
-      ?.readServiceMeasurements?.(period)),
-    gaps: await gaps.find({ sinceMs: period.sinceMs }, ({ lane }) => lane === 'steps'),
+    gaps: await gaps.find({ sinceMs }, ({ lane }) => lane === 'steps'),
     notStoringSinceMs: folder.notStoringSinceMs(),
     recordingSinceMs: folder.createdMs,
     isCompose: context.compose !== undefined,
@@ -202,7 +196,7 @@ function createEvidenceLoader(
       .list()
       .map(({ name }) => name)
       .filter((name) => !isComponentKind(name, 'apiserver') || stepLog.cursor(name) !== undefined),
-  });
+  };
 }
 
 function exportIncidents(context: RecorderContext, { updater, archive }: Pick<Parts, 'updater' | 'archive'>) {

@@ -1,9 +1,10 @@
 import type { ContainerState } from '@kubelab/topology';
 import { waitForAbort } from '@kubelab/world';
 import type { RecorderContext } from '../recorder.js';
-import { DowntimeDetector, type RecordStep } from './downtime.js';
+import { absenceOf, ownExitOf, type RecordStep } from './downtime.js';
 import { startRunTracking } from './last-run.js';
 import type { EvidenceRecord } from './model/evidence.js';
+import { componentKindOf } from './model/names.js';
 import { recordReconfigurations } from './reconfigurations.js';
 import { SourceWatch } from './source-watch.js';
 
@@ -58,8 +59,20 @@ export async function watchSources(
   const subject = `component/${ownName}` as const;
   const run = await startRunTracking(context);
   const wasRunning = (name: string) => previousRunIdOf(name) !== undefined && !isExitKnown(name);
-  const downtime = new DowntimeDetector(context, run.lastRun, record, wasRunning);
-  await downtime.recordOwnExit();
+  const ownExit = ownExitOf(context, run.lastRun, wasRunning);
+  if (ownExit !== undefined) await record(ownName, ownExit);
+  /** Whether a process from before history-0's downtime has responded. */
+  let hasSurvivor = false;
+  const compareWithLastRun = (name: string, startedAtMs: number) => {
+    const { lastHeartbeatAtMs } = run.lastRun;
+    const earlierRun = previousRunIdOf(name);
+    if (startedAtMs === earlierRun || startedAtMs < (lastHeartbeatAtMs ?? 0)) {
+      const step = { kind: 'history.resumed', subject, text: 'finds the cluster running' } as const;
+      if (!hasSurvivor) void record(ownName, { ...step, earliestMs: ownExit?.loss?.earliestMs });
+      hasSurvivor = true;
+    } else if (earlierRun !== undefined && lastHeartbeatAtMs !== undefined && componentKindOf(name))
+      void record(name, absenceOf(run.lastRun, Math.min(startedAtMs, telemetry.journal.run)));
+  };
   const recordReconfiguration = await recordReconfigurations(context, record, openSubjects);
   const isolation = { isRecorded: false };
   const watches = new Map<string, SourceWatch>();
@@ -77,25 +90,25 @@ export async function watchSources(
   const awaited = new Set([...watches.values()].filter(({ name }) => wasRunning(name)));
   const missingChecks = Object.values(missingAfterMs).map((afterMs) =>
     world.timers.setTimeout(() => {
-      if (!downtime.hasClusterKeptRunning && afterMs < missingAfterMs.starting) return;
+      if (!hasSurvivor && afterMs < missingAfterMs.starting) return;
       const connectedCount = sources.list().filter(({ client }) => client.connected).length;
       const timeoutMs = missingAfterMs[connectedCount > sources.list().length / 2 ? 'outlier' : 'running'];
       for (const watch of awaited) {
-        const isAbsent = watch.isRefusing && downtime.hasClusterKeptRunning;
+        const isAbsent = watch.isRefusing && hasSurvivor;
         if (watches.get(watch.name) !== watch || watch.connectedAtMs !== undefined) continue;
         if (!isAbsent && afterMs < timeoutMs) continue;
         awaited.delete(watch);
-        if (isAbsent) void record(watch.name, downtime.absence());
-        else watch.recordMissing(downtime.hasClusterKeptRunning ? run.lastRun.lastHeartbeatAtMs : undefined);
+        if (isAbsent) void record(watch.name, absenceOf(run.lastRun, telemetry.journal.run));
+        else watch.recordMissing(hasSurvivor ? run.lastRun.lastHeartbeatAtMs : undefined);
       }
     }, afterMs),
   );
   const runBySource = new Map<string, number>();
   return {
     onJournalOpened: (name, startedAtMs) => {
-      const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
+      const isAlreadyKnown = hasSurvivor && isExitKnown(name);
       if (!runBySource.has(name) && name !== ownName && !isAlreadyKnown)
-        downtime.onJournalOpened(name, startedAtMs, previousRunIdOf(name));
+        compareWithLastRun(name, startedAtMs);
       watches.get(name)?.onJournalOpened(startedAtMs, runBySource.get(name));
       runBySource.set(name, startedAtMs);
     },

@@ -1,6 +1,6 @@
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel } from '../model/cluster-model.js';
-import { is, isExit } from '../model/events.js';
+import { type Event, is, isAbout, isExit } from '../model/events.js';
 import { type Disturbance, downtimeOf, type Failure } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
 import {
@@ -13,7 +13,14 @@ import {
   type Span,
   widenSpan,
 } from '../model/spans.js';
-import { expiryMs, longestTimeoutMs, sampleGapMs, timingErrorMs } from '../model/tolerances.js';
+import {
+  detectionMs,
+  expiryMs,
+  inFlightMs,
+  longestTimeoutMs,
+  sampleGapMs,
+  timingErrorMs,
+} from '../model/tolerances.js';
 
 /**
  * A period in which an injected fault, a kubelab command or a node failure affects pods. Its `onset` is the
@@ -64,9 +71,12 @@ export interface BackendHealth {
   readonly disturbed: readonly PodDisturbance[];
 }
 
+/** `routingEvents` are the steps in which the controller and the proxies have changed the endpoints. */
 export function backendHealthOf(
   { endpoints, connections, observations = [], backends = [] }: ServiceAvailability,
   disturbances: readonly PodDisturbance[],
+  routingEvents: readonly Event[],
+  nowMs: number,
 ): BackendHealth {
   const stopped: Span[] = [];
   const allDisturbed: Span[] = [];
@@ -88,9 +98,22 @@ export function backendHealthOf(
       );
     }
   }
-  const empty = endpoints.flatMap(({ timeMs, ready, isDeleted }, index) =>
+  const recordedEmpty = endpoints.flatMap(({ timeMs, ready, isDeleted }, index) =>
     ready > 0 || isDeleted ? [] : { fromMs: timeMs, toMs: endpoints[index + 1]?.timeMs ?? forever },
   );
+  // history-0 dates a change that its watch has missed by the next list. The controller's step is exact.
+  const empty = mergeSpans(recordedEmpty).map((span) => {
+    const last = routingEvents.findLast((event) => isAbout(event, 'endpoint') && covers(span, event.timeMs));
+    const isMissed =
+      last?.kind === 'endpoint.added' && last.timeMs + detectionMs < Math.min(span.toMs, nowMs);
+    return isMissed ? { ...span, toMs: last.timeMs } : span;
+  });
+  // A new endpoint ends an outage only when a proxy sends connections to it.
+  const untilRouted = ({ fromMs, toMs }: Span) => {
+    const window = { fromMs: Math.max(fromMs, toMs - inFlightMs), toMs: toMs + sampleGapMs };
+    const update = routingEvents.find((event) => is(event, 'proxy.added') && covers(window, event.timeMs));
+    return { fromMs, toMs: update?.timeMs ?? toMs };
+  };
   // Successful traffic disproves that all pods were stopped. Accepted connections count only if the pods are
   // believed dead, because a frozen pod still accepts connections.
   const isRefuted = (span: Span) => {
@@ -105,11 +128,12 @@ export function backendHealthOf(
     disturbed.some((cause) => cause.onset.untilMs !== undefined && covers(cause, fromMs));
   const hasClient = observations.some(({ method }) => method === 'client');
   return {
-    empty: mergeSpans(empty),
+    empty: mergeSpans(empty.map(untilRouted)),
     stopped: mergeSpans(
       mergeSpans(stopped)
         .filter((span) => !isRefuted(span))
-        .map((span) => (isLongPause(span) && !hasClient ? extendToService(span, connections) : span)),
+        .map((span) => (isLongPause(span) && !hasClient ? extendToService(span, connections) : span))
+        .map(untilRouted),
     ),
     allDisturbed,
     disturbed,

@@ -16,14 +16,11 @@ export interface BlindSpot extends Span {
 export function blindSpotsIn(model: ClusterModel): BlindSpot[] {
   const { notStoringSinceMs, recordingSinceMs, gaps = [] } = model.evidence;
   const spots = findObserverOutages(model);
-  if (notStoringSinceMs !== undefined) {
-    const period = { fromMs: notStoringSinceMs, toMs: forever };
-    spots.push({ ...period, hides: 'everything', observer: 'history-0', reason: 'diskFull' });
-  }
-  if (recordingSinceMs !== undefined) {
-    const period = { fromMs: 0, toMs: recordingSinceMs };
-    spots.push({ ...period, hides: 'everything', observer: 'history-0', reason: 'dataLost' });
-  }
+  const ofHistory = { hides: 'everything', observer: 'history-0' } as const;
+  if (notStoringSinceMs !== undefined)
+    spots.push({ ...ofHistory, fromMs: notStoringSinceMs, toMs: forever, reason: 'diskFull' });
+  if (recordingSinceMs !== undefined)
+    spots.push({ ...ofHistory, fromMs: 0, toMs: recordingSinceMs, reason: 'dataLost' });
   for (const { source, timeMs } of gaps) {
     if (!isComponentKind(source, 'apiserver')) continue;
     const lastRetainedEvent = model.events.findLast(

@@ -1,26 +1,18 @@
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
-import { type Event, is, serviceIn } from '../model/events.js';
+import { is, serviceIn } from '../model/events.js';
 import { actsOnRequests } from '../model/failures.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { hasSuccessWithin, mergeSamples } from '../model/samples.js';
-import {
-  covers,
-  forever,
-  intersectSpans,
-  mergeSpans,
-  type Span,
-  subtractSpans,
-  widenSpan,
-} from '../model/spans.js';
-import { detectionMs, inFlightMs, reactionMs, sampleGapMs } from '../model/tolerances.js';
+import { forever, intersectSpans, mergeSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
+import { reactionMs, sampleGapMs } from '../model/tolerances.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
-import { allProbesFailingPeriodsOf, failingProbesIn } from './failing-probes.js';
+import { allProbesFailingPeriodsOf } from './failing-probes.js';
 import { type ProxyOutage, proxyOutagesIn } from './node-proxies.js';
-import { nodeRestartsIn, podRestartsOf } from './pod-restarts.js';
+import { podRestartsOf } from './pod-restarts.js';
 import { failingPeriodsOf, type SampleContext, succeedingPeriodsOf } from './sample-periods.js';
 import { type StateObservation, statesFrom, type TargetStates } from './states.js';
 
@@ -65,15 +57,11 @@ export function measureAvailability(model: ClusterModel): Measurements {
   const { services, isProxyInKernel, nowMs } = model.evidence;
   const blindSpots = blindSpotsIn(model);
   const disturbances = podDisturbancesIn(model);
-  const restarts = nodeRestartsIn(model, disturbances);
-  const failingProbes = failingProbesIn(model.events);
+  const notReadyByPod = Multimap.of(model.events, (event) => (is(event, 'pod.notReady') ? [event.name] : []));
   const noProxySpans = isProxyInKernel ? [] : totalOutagesOf(model, 'kube-proxy');
   const unobservedSpans = blindSpots.filter(({ hides }) => hides !== 'api');
-  const routingUpdates = Multimap.of(model.events, (event) =>
-    is(event, 'proxy.added') ? [serviceIn(event)] : [],
-  );
-  const endpointChanges = Multimap.of(model.events, (event) =>
-    is(event, 'endpoint.added', 'endpoint.removed') ? [serviceIn(event)] : [],
+  const routingEvents = Multimap.of(model.events, (event) =>
+    is(event, 'endpoint.added', 'endpoint.removed', 'proxy.added') ? [serviceIn(event)] : [],
   );
   const queued = longProxyWaitsIn(model);
   return {
@@ -83,15 +71,9 @@ export function measureAvailability(model: ClusterModel): Measurements {
       spans: statesFrom([{ state: 'down', method: 'components', spans: totalOutagesOf(model, target) }]),
     })),
     services: services.map((service) => {
-      const recorded = backendHealthOf(service, [
-        ...disturbances,
-        ...podRestartsOf(service, restarts, nowMs),
-      ]);
-      const health = untilRouted(
-        untilAdded(recorded, endpointChanges.list(service.service), nowMs),
-        routingUpdates.list(service.service),
-      );
-      const unprobed = allProbesFailingPeriodsOf(service, failingProbes);
+      const causes = [...disturbances, ...podRestartsOf(service, disturbances, model)];
+      const health = backendHealthOf(service, causes, routingEvents.list(service.service), nowMs);
+      const unprobed = allProbesFailingPeriodsOf(service, notReadyByPod);
       const samples = [...service.connections, ...(service.observations ?? [])];
       const hasClient = samples.some(({ method }) => method === 'client');
       const sampleContext = { silences: hasClient ? [] : health.disturbed, nowMs };
@@ -143,30 +125,6 @@ function longProxyWaitsIn(model: ClusterModel): Span[] {
       ({ onset, fromMs, toMs }) => isProxy(onset.instance) && toMs - fromMs >= reactionMs,
     ),
   );
-}
-
-/** history-0 dates a change that its watch has missed by the next list. The controller's step is exact. */
-function untilAdded(health: BackendHealth, changes: readonly Event[], nowMs: number): BackendHealth {
-  const shorten = (span: Span): Span => {
-    const last = changes.findLast(({ timeMs }) => covers(span, timeMs));
-    const isMissed =
-      last?.kind === 'endpoint.added' && last.timeMs + detectionMs < Math.min(span.toMs, nowMs);
-    return isMissed ? { fromMs: span.fromMs, toMs: last.timeMs } : span;
-  };
-  return { ...health, empty: health.empty.map(shorten) };
-}
-
-/** A new endpoint ends an outage only when a proxy sends connections to it. */
-function untilRouted(health: BackendHealth, routingUpdates: readonly Event[]): BackendHealth {
-  const extend = ({ fromMs, toMs }: Span) => {
-    const window = { fromMs: Math.max(fromMs, toMs - inFlightMs), toMs: toMs + sampleGapMs };
-    return { fromMs, toMs: routingUpdates.find(({ timeMs }) => covers(window, timeMs))?.timeMs ?? toMs };
-  };
-  return {
-    ...health,
-    empty: mergeSpans(health.empty.map(extend)),
-    stopped: mergeSpans(health.stopped.map(extend)),
-  };
 }
 
 /** Whether Services or their names are unreachable while no component of this kind is running. */

@@ -81,11 +81,9 @@ export function markApiBounds(stalls: readonly Span[], api: ApiOutages, states: 
 function slownessAfter(endMs: number, { slowSpans, etcdStalls }: ApiOutages): Span[] {
   // An apiserver that remains without etcd is not catching up. Its stall is reported separately.
   const stillStalled = etcdStalls.filter(({ fromMs, toMs }) => fromMs < endMs && endMs + lateReportMs < toMs);
-  const isCatchingUp = (meter: string) => !stillStalled.some(({ server }) => meter.startsWith(`${server}/`));
-  const [first] = mergeSpans(
-    slowSpans.filter(({ fromMs, meter }) => fromMs >= endMs && isCatchingUp(meter)),
-    reactionMs,
-  );
+  const isCatchingUp = (name: string) => stillStalled.every(({ server }) => server !== name);
+  const later = slowSpans.filter(({ fromMs, server }) => fromMs >= endMs && isCatchingUp(server));
+  const [first] = mergeSpans(later, reactionMs);
   return first !== undefined && first.fromMs - endMs <= reactionMs
     ? [{ fromMs: endMs, toMs: first.toMs }]
     : [];

@@ -250,8 +250,10 @@ function findRerouting({ graph, progress }: Impact, { measured, outages }: Servi
 function outcomesOf(impact: Impact, endMs = forever): Event[] {
   const { graph, progress, api, services } = impact;
   const events = [...graph.links.keys()];
-  const findLastEvent = (kind: Event['kind']) =>
-    events.findLast((event) => is(event, kind) && event.timeMs <= endMs + simultaneousMs);
+  const findLastEvents = (...kinds: readonly Event['kind'][]) =>
+    kinds.flatMap(
+      (kind) => events.findLast((event) => is(event, kind) && event.timeMs <= endMs + simultaneousMs) ?? [],
+    );
   const { blocker, recovery, repair } = progress;
   const lastStep =
     blocker?.onset ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1);
@@ -261,22 +263,17 @@ function outcomesOf(impact: Impact, endMs = forever): Event[] {
     lastStep !== undefined &&
     !services.some(({ measured }) => measured.service === (serviceIn(lastStep) ?? measured.service)) &&
     reroutings.some(({ timeMs }) => Math.abs(timeMs - lastStep.timeMs) <= sampleGapMs);
-  const candidates = [
-    services.map(({ switchover }) => switchover),
-    // Clients of the API wait for etcd and the apiservers, not for Leases.
-    api.writes.length > 0 && services.length === 0
-      ? [
-          ...graph.events('raft.transferStarted', 'raft.transferFailed'),
-          findLastEvent('raft.majorityLost'),
-          findLastEvent('raft.committed'),
-          fatalConditionsOf(graph).at(-1)?.closedBy,
-        ]
-      : [],
-    graph.has('app.changed') ? [findLastEvent('app.failing'), findLastEvent('app.recovered')] : [],
-    [...reroutings, isCoincidence ? undefined : lastStep],
+  const apiSteps = [
+    ...graph.events('raft.transferStarted', 'raft.transferFailed'),
+    ...findLastEvents('raft.majorityLost', 'raft.committed'),
+    fatalConditionsOf(graph).at(-1)?.closedBy ?? [],
   ];
-  return (
-    candidates.map((list) => list.filter((event) => event !== undefined)).find((list) => list.length > 0) ??
-    []
-  );
+  const candidates = [
+    graph.events('service.switched'),
+    // Clients of the API wait for etcd and the apiservers, not for Leases.
+    api.writes.length > 0 && services.length === 0 ? apiSteps.flat() : [],
+    graph.has('app.changed') ? findLastEvents('app.failing', 'app.recovered') : [],
+    lastStep === undefined || isCoincidence ? reroutings : [...reroutings, lastStep],
+  ];
+  return candidates.find((list) => list.length > 0) ?? [];
 }

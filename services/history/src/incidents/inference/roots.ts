@@ -72,25 +72,19 @@ export function findSimultaneousIncident(
   return candidates.findLast(({ root }) => root.kind === event.kind) ?? candidates.at(-1);
 }
 
-/**
- * Whether two events come from one kubelab command. The CLI sends a separate request for each target of a
- * command.
- */
-function isSameCommand(earlierEvent: Event, laterEvent: Event): boolean {
-  return (
-    earlierEvent.subject === laterEvent.subject &&
-    earlierEvent.includesPods === laterEvent.includesPods &&
-    laterEvent.timeMs - earlierEvent.timeMs < inFlightMs &&
-    !laterEvent.targets.some((name) => earlierEvent.targets.includes(name))
-  );
-}
-
 function areSimultaneous(earlierEvent: Event, laterEvent: Event): boolean {
   const bothEvents = [earlierEvent, laterEvent];
   const apartMs = laterEvent.timeMs - earlierEvent.timeMs;
   if (apartMs > expiryMs) return false;
   if (bothEvents.every((event) => roleOf(event) === 'symptom')) return apartMs < timingErrorMs;
-  if (bothEvents.every((event) => is(event, 'command.given'))) return isSameCommand(earlierEvent, laterEvent);
+  // The CLI sends a separate request for each target of a command.
+  if (bothEvents.every((event) => is(event, 'command.given'))) {
+    const { subject, includesPods, targets } = earlierEvent;
+    const isSameCommand = subject === laterEvent.subject && includesPods === laterEvent.includesPods;
+    return (
+      isSameCommand && apartMs < inFlightMs && !laterEvent.targets.some((name) => targets.includes(name))
+    );
+  }
   if (!bothEvents.every((event) => isAbout(event, 'component'))) return false;
   // All exits that history-0 finds after its own downtime get the same estimated time, which does not prove
   // that they were simultaneous.

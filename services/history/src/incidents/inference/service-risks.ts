@@ -35,17 +35,7 @@ export function serviceRisks(measured: MeasuredService, context: RiskContext): R
   const deadPods = disturbed.filter(({ stopsPods }) => stopsPods);
   return [
     // A Service that is scaled to zero recovers without regaining an endpoint.
-    empty.flatMap((span) =>
-      events
-        .filter(
-          (event) => is(event, 'app.recovered') && covers(widenSpan(span, -1, -sampleGapMs), event.timeMs),
-        )
-        .map(({ timeMs }) => ({
-          owner: undefined,
-          fromMs: timeMs,
-          toMs: nextFailureMs(events, timeMs, span.toMs),
-        })),
-    ),
+    empty.flatMap((span) => recoveriesIn(span, events)),
     toRisks(stopped.flatMap((span) => clipSpans(deadPods, span))),
     empty.flatMap((span) => lostEndpointRisks(span, events, context)),
     // The last endpoint was lost while a fault affected its pod.
@@ -67,9 +57,14 @@ export function serviceRisks(measured: MeasuredService, context: RiskContext): R
   ];
 }
 
-function nextFailureMs(events: readonly Event[], afterMs: number, latestMs: number): number {
-  const laterFailures = events.filter((event) => is(event, 'app.failing') && event.timeMs > afterMs);
-  return Math.min(latestMs, ...laterFailures.map(({ timeMs }) => timeMs));
+function recoveriesIn(span: Span, events: readonly Event[]): ServiceRisk[] {
+  const failuresMs = events.flatMap((event) => (is(event, 'app.failing') ? event.timeMs : []));
+  return events
+    .filter((event) => is(event, 'app.recovered') && covers(widenSpan(span, -1, -sampleGapMs), event.timeMs))
+    .map(({ timeMs: fromMs }) => {
+      const toMs = Math.min(span.toMs, ...failuresMs.filter((timeMs) => timeMs > fromMs));
+      return { owner: undefined, fromMs, toMs };
+    });
 }
 
 /** A period without endpoints belongs to the incident that removed the last one, or reported the outage. */

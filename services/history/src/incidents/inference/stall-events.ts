@@ -3,7 +3,7 @@
 import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { isComponentKind } from '../model/names.js';
-import { covers, mergeSpans, subtractSpans, totalDurationMs, widenSpan } from '../model/spans.js';
+import { covers, subtractSpans, totalDurationMs, widenSpan } from '../model/spans.js';
 import { expiryMs, lateReportMs, reactionMs } from '../model/tolerances.js';
 import { apiTiming, eventRisks } from './api-risks.js';
 import { attributeOutages, spansOwnedBy } from './attribution.js';
@@ -45,7 +45,7 @@ export function findLoneStallEvents({ api, events, failures, evidence }: Cluster
     const explainedSpans = [...api.writes, ...failures.filter(({ component }) => component === server)];
     const loneSpans = subtractSpans(
       [stall],
-      mergeSpans(explainedSpans.map((span) => widenSpan(span, reactionMs))),
+      explainedSpans.map((span) => widenSpan(span, reactionMs)),
     );
     if (totalDurationMs(loneSpans, evidence.nowMs) < lateReportMs) return [];
     return writeEvents.filter(

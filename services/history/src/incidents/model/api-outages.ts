@@ -2,7 +2,7 @@ import { type Event, is, isAbout, isExit, mayBeDatedLate, roleOf } from './event
 import type { Evidence } from './evidence.js';
 import { type Disturbance, downtimeOf, type Failure } from './failures.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
-import { nameOf, servesApi } from './names.js';
+import { isComponentKind, nameOf, servesApi } from './names.js';
 import { failedPeriod } from './samples.js';
 import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
 import { lateReportMs, reactionMs, sampleGapMs } from './tolerances.js';
@@ -35,7 +35,7 @@ export interface ApiOutages {
   /** The part of `byServer` that the apiservers have reported: their writes to etcd did not complete. */
   readonly etcdStalls: readonly (Span & { readonly server: string })[];
   /** Some requests or new connections were slow, on an apiserver that had not failed. */
-  readonly slowSpans: readonly (Span & { readonly meter: string })[];
+  readonly slowSpans: readonly (Span & { readonly server: string })[];
   /** Single writes and consistent lists that took long. */
   readonly slowRequests: readonly (Span & { readonly request: 'write' | 'list' })[];
 }
@@ -53,20 +53,34 @@ export function apiOutagesIn(
 ): ApiOutages {
   // A membership lists the instances of a component kind that existed during one period.
   const memberships = membershipsOf('apiserver', events, components);
-  const servers = [...new Set(memberships.flatMap(({ names }) => names))];
   // Ignore periods in which an apiserver only appeared unresponsive. Once it responds again, it reports real
   // pauses and write stalls itself.
-  const confirmedFailures = failures.filter(
-    ({ component, onset, end }) =>
-      !servers.includes(component) || onset.untilMs !== undefined || end?.kind !== 'component.answering',
-  );
-  const downtimesOf = (name: string, mode?: Failure['mode']) =>
-    confirmedFailures
-      .filter((failure) => failure.component === name && failure.mode === (mode ?? failure.mode))
-      .flatMap(downtimeOf)
-      .map(toOutage);
+  const failuresOf = (name: string) =>
+    failures.filter(
+      ({ component, onset, end }) =>
+        component === name &&
+        (!isComponentKind(name, 'apiserver') || onset.untilMs || end?.kind !== 'component.answering'),
+    );
+  const downtimesOf = (list: readonly Failure[]) => list.flatMap(downtimeOf).map(toOutage);
+  // An event names an apiserver and the operation that it has timed, such as "apiserver-0/writes".
+  const slowOperations = events
+    .filter((event) => is(event, 'api.hung'))
+    .map(({ name, timeMs, untilMs = timeMs }) => {
+      const [server = '', operation] = name.split('/');
+      return { server, operation, fromMs: timeMs, toMs: untilMs };
+    });
+  const servers = [...new Set(memberships.flatMap(({ names }) => names))].map((server) => ({
+    server,
+    exits: failuresOf(server).filter(({ mode }) => mode === 'down'),
+    silences: downtimesOf(failuresOf(server).filter(({ mode }) => mode === 'unresponsive')),
+    writes: stallsOf(events, server, 'writes'),
+    reads: stallsOf(events, server, 'reads'),
+    handshakes: slowOperations
+      .filter((slow) => slow.server === server && slow.operation === 'handshakes')
+      .map(toOutage),
+  }));
   const endpointOutages = collectPerMembership(membershipsOf('endpoint', events, components), (names) =>
-    intersectSpans(names.map((name) => downtimesOf(name))),
+    intersectSpans(names.map((name) => downtimesOf(failuresOf(name)))),
   );
   const refusedSpans = subtractSpans(
     mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
@@ -75,60 +89,40 @@ export function apiOutagesIn(
       sampleGapMs,
     ),
   );
-  // A meter names an apiserver and the operation that it times, such as "apiserver-0/writes".
-  const slowOperations = events
-    .filter((event) => is(event, 'api.hung'))
-    .map(({ name, timeMs, untilMs = timeMs }) => ({ meter: name, fromMs: timeMs, toMs: untilMs }));
-  const handshakeStallsOf = (name: string): Outage[] =>
-    slowOperations.filter(({ meter }) => meter === `${name}/handshakes`).map(toOutage);
-  const findOutages = (requestKind: 'writes' | 'reads', moreStallsOf = handshakeStallsOf) =>
-    mergeOutages([
-      ...collectPerMembership(memberships, (names) =>
-        intersectOutages(
-          names.map((name) => [
-            ...stallsOf(events, name, requestKind),
-            ...downtimesOf(name),
-            ...moreStallsOf(name),
-          ]),
-        ),
-      ),
-      ...[...endpointOutages, ...refusedSpans].map(toOutage),
-    ]);
-  const writes = findOutages('writes');
-  const exits = failures.filter(({ component, mode }) => mode === 'down' && servers.includes(component));
-  const isRunning = (server: string, period: Span) =>
-    !exits.some((exit) => exit.component === server && overlap(exit, period));
+  const findOutages = (...operations: readonly ('writes' | 'reads' | 'handshakes')[]) => {
+    const outagesOf = (each: (typeof servers)[number]) => [
+      ...operations.flatMap((name) => each[name]),
+      ...downtimesOf(each.exits),
+      ...each.silences,
+    ];
+    const ofServers = collectPerMembership(memberships, (names) =>
+      intersectOutages(servers.filter(({ server }) => names.includes(server)).map(outagesOf)),
+    );
+    return mergeOutages([...ofServers, ...[...endpointOutages, ...refusedSpans].map(toOutage)]);
+  };
+  const writes = findOutages('writes', 'handshakes');
   return {
     writes,
-    reads: findOutages('reads'),
+    reads: findOutages('reads', 'handshakes'),
     refusedSpans,
-    unansweredSpans: subtractSpans(
-      writes,
-      findOutages('writes', () => []),
+    unansweredSpans: subtractSpans(writes, findOutages('writes')),
+    futileWaits: servers.flatMap(({ exits, handshakes }) =>
+      exits.flatMap((exit) => {
+        const wait = handshakes.find((stall) => overlap(stall, exit));
+        return wait === undefined ? [] : { ...wait, onset: exit.onset };
+      }),
     ),
-    futileWaits: exits.flatMap((exit) => {
-      const wait = handshakeStallsOf(exit.component).find((stall) => overlap(stall, exit));
-      return wait === undefined ? [] : { fromMs: wait.fromMs, toMs: wait.toMs, onset: exit.onset };
+    byServer: servers.flatMap(({ server, writes, silences, handshakes, exits }) => {
+      const whileRunning = handshakes.filter((stall) => !exits.some((exit) => overlap(exit, stall)));
+      return mergeOutages([...writes, ...silences, ...whileRunning]).map((outage) => ({ ...outage, server }));
     }),
-    byServer: servers.flatMap((server) =>
-      mergeOutages([
-        ...stallsOf(events, server, 'writes'),
-        ...downtimesOf(server, 'unresponsive'),
-        ...handshakeStallsOf(server).filter((stall) => isRunning(server, stall)),
-      ]).map((outage) => ({ ...outage, server })),
-    ),
-    etcdStalls: servers.flatMap((server) =>
-      stallsOf(events, server, 'writes').map(({ fromMs, toMs }) => ({ server, fromMs, toMs })),
-    ),
+    etcdStalls: servers.flatMap(({ server, writes }) => writes.map((stall) => ({ ...stall, server }))),
     slowSpans: slowOperations.filter(
-      (operation) =>
-        !confirmedFailures.some(
-          (failure) => operation.meter.startsWith(`${failure.component}/`) && overlap(failure, operation),
-        ),
+      (slow) => !failuresOf(slow.server).some((failure) => overlap(failure, slow)),
     ),
-    slowRequests: slowOperations
-      .filter(({ meter }) => !meter.endsWith('/handshakes'))
-      .map(({ meter, ...span }) => ({ ...span, request: meter.endsWith('/writes') ? 'write' : 'list' })),
+    slowRequests: slowOperations.flatMap(({ operation, fromMs, toMs }) =>
+      operation === 'handshakes' ? [] : { fromMs, toMs, request: operation === 'writes' ? 'write' : 'list' },
+    ),
   };
 }
 

@@ -1,6 +1,6 @@
 import { type ApiOutages, apiOutagesIn, dateOutages } from './api-outages.js';
 import { shutdownsIn, withCommonCauses } from './correlated-failures.js';
-import { type Event, is, isExit, readEvents, sortByTime } from './events.js';
+import { type Event, is, isExit, sortByTime } from './events.js';
 import type { Evidence } from './evidence.js';
 import {
   type Action,
@@ -14,7 +14,7 @@ import { collectPerMembership, membershipsOf } from './membership.js';
 import { Multimap } from './multimap.js';
 import { componentKindOf, isComponentKind, isObserver } from './names.js';
 import { withComponentPeriods } from './periods/derive.js';
-import { cpuShortagesIn, isThrottled } from './periods/starvation.js';
+import { cpuShortagesIn } from './periods/starvation.js';
 import { deriveQuorumEvents } from './quorum.js';
 import { covers, forever, intersectSpans, mergeSpans, type Span, widenSpan } from './spans.js';
 import { detectionMs, expiryMs, reactionMs } from './tolerances.js';
@@ -52,25 +52,15 @@ export interface ClusterModel {
 }
 
 export function buildModel(evidence: Evidence): ClusterModel {
-  const { components, records } = evidence;
-  const linkedEvents = withCommonCauses(withComponentPeriods(readEvents(records), evidence), evidence);
+  const linkedEvents = withCommonCauses(withComponentPeriods(evidence), evidence);
   const api = apiOutagesIn(linkedEvents, failuresIn(linkedEvents), evidence);
   const events = dateByWriteOutages(linkedEvents, api.writes);
   const failures = failuresIn(events);
-  const memberships = membershipsOf('etcd-raft', events, components);
   const cpuShortages = cpuShortagesIn(events);
   const briefPauses = new Set(events.filter((event) => isBriefPause(event, cpuShortages, api)));
   return {
     evidence,
-    events: sortByTime([
-      ...events,
-      ...deriveQuorumEvents({
-        events,
-        failures: failures.filter((failure) => !isThrottled(failure)),
-        memberships,
-        writeOutages: api.writes,
-      }),
-    ]),
+    events: sortByTime([...events, ...deriveQuorumEvents(events, failures, api.writes, evidence)]),
     failures,
     totalFailures: totalFailuresIn(events, failures, evidence),
     actions: actionsIn(events),

@@ -48,11 +48,13 @@ export interface Condition extends Disturbance {
 
 type KeysOfEvent = (event: Event) => ConditionKey[];
 
+const keysOf = (names: readonly string[], types: readonly ConditionType[]): ConditionKey[] =>
+  names.flatMap((name) => types.map((type) => [type, name] as const));
 const createKeyBuilder =
   (namesOf: (event: Event) => readonly string[]) =>
   (...types: readonly ConditionType[]): KeysOfEvent =>
   (event) =>
-    namesOf(event).flatMap((name) => types.map((type) => [type, name] as const));
+    keysOf(namesOf(event), types);
 const keyedByName = createKeyBuilder(({ name }) => [name]);
 const keyedBySubject = createKeyBuilder(({ subject }) => [subject]);
 const keyedByReporter = createKeyBuilder(({ instance }) => [instance]);
@@ -143,25 +145,14 @@ const conditionsByEvent: Readonly<
 
 /** The conditions that describe a running process. They close when the process exits or restarts. */
 const processKeys = (name: string): ConditionKey[] => [
-  ['leaderUnknown', name],
-  ['deposed', name],
-  ['stalled', name],
-  ['withoutEtcd', name],
-  ['disconnected', `${name}/apiserver`],
-  ['disconnected', `${name}/etcd-raft`],
+  ...keysOf([name], ['leaderUnknown', 'deposed', 'stalled', 'withoutEtcd']),
+  ...keysOf([`${name}/apiserver`, `${name}/etcd-raft`], ['disconnected']),
 ];
 
-function componentKeys(name: string): ConditionKey[] {
-  const types = [
-    'down',
-    'unresponsive',
-    'paused',
-    'nodeUndetected',
-    'evictionPending',
-    'nodeNotReady',
-  ] as const;
-  return [...types.map((type) => [type, name] as const), ...processKeys(name)];
-}
+const componentKeys = (name: string): ConditionKey[] => [
+  ...keysOf([name], ['down', 'unresponsive', 'paused', 'nodeUndetected', 'evictionPending', 'nodeNotReady']),
+  ...processKeys(name),
+];
 
 /** Tracks which conditions are open. Events must be passed in chronological order. */
 export class ConditionLedger {
@@ -179,7 +170,7 @@ export class ConditionLedger {
 
   /** Returns the keys of the conditions that an event resolves. */
   keysRepairedBy(event: Event): ConditionKey[] {
-    const keys = (conditionsByEvent[event.kind]?.closes ?? []).flatMap((keysOf) => keysOf(event));
+    const keys = (conditionsByEvent[event.kind]?.closes ?? []).flatMap((build) => build(event));
     // If a lost node is back before it is tainted, no controller reports that it is Ready again.
     if (event.kind === 'component.ready' && this.find(['evictionPending', event.name]).length > 0) {
       keys.push(['evictionPending', event.name], ['nodeNotReady', event.name]);
@@ -226,5 +217,5 @@ export function keysOpenedBy(event: Event): ConditionKey[] {
   // `endsHere` means that no follow-up event is expected, so nothing would close the conditions.
   return event.endsHere === true
     ? []
-    : (conditionsByEvent[event.kind]?.opens ?? []).flatMap((keysOf) => keysOf(event));
+    : (conditionsByEvent[event.kind]?.opens ?? []).flatMap((build) => build(event));
 }

@@ -1,4 +1,14 @@
-import { asExit, createEvent, type Event, is, isAbout, isExit, sortByTime, withExactTime } from './events.js';
+import {
+  asExit,
+  clusterFields,
+  createEvent,
+  type Event,
+  is,
+  isAbout,
+  isExit,
+  sortByTime,
+  withExactTime,
+} from './events.js';
 import type { Evidence } from './evidence.js';
 import { fallbackCause } from './fallback-causes.js';
 import { isComponentKind, machineNameOf } from './names.js';
@@ -66,8 +76,7 @@ function linkClusterPauses(events: readonly Event[], components: readonly string
     const { dockerAction, untilMs, inferred } = ownPause;
     const commonCause = createEvent({
       kind: 'cluster.paused',
-      instance: 'the cluster',
-      subject: 'cluster/all',
+      ...clusterFields,
       timeMs: first.timeMs,
       untilMs,
       dockerAction,

@@ -1,7 +1,7 @@
 import type { StepCause, StepKind, StepRecord, StepWithout } from '@kubelab/telemetry';
 import type { EvidenceRecord } from './evidence.js';
 import { isObserver, nameOf } from './names.js';
-import type { Span } from './spans.js';
+import { forever, type Span } from './spans.js';
 import { clockErrorMs, reactionMs } from './tolerances.js';
 
 type Wording = Pick<StepRecord, 'text' | 'title' | 'remedy'>;
@@ -121,6 +121,8 @@ export function createEvent(
   return { ...fields, name: nameOf(fields.subject), earliestMs, latestMs, targets, causes, arrival, wording };
 }
 
+export const clusterFields = { instance: 'the cluster', subject: 'cluster/all' } as const;
+
 export function withExactTime(event: Event, timeMs: number): Event {
   return { ...event, timeMs, earliestMs: timeMs, latestMs: timeMs };
 }
@@ -136,13 +138,20 @@ export function asExit(observation: Event, machine = observation.machine): Event
 /** Converts the stored steps to events, sorted by time and without duplicates. */
 export function readEvents(records: readonly EvidenceRecord[]): Event[] {
   const lastSeenAtMs = new Map<string, number>();
+  const repeats = ({ kind, subject, timeMs }: StepRecord, detail: unknown, windowMs: number) => {
+    const identity = JSON.stringify([kind, subject, detail]);
+    const previousAtMs = lastSeenAtMs.get(identity) ?? forever;
+    lastSeenAtMs.set(identity, timeMs);
+    return Math.abs(timeMs - previousAtMs) < windowMs;
+  };
+  // An object change is reported once per symptom, a restarted kubelet reports old crashes again, and an
+  // observer component reports a lost connection once per etcd client.
   const isDuplicate = (record: StepRecord) => {
-    const duplicateKey = duplicateKeyOf(record);
-    if (duplicateKey === undefined) return false;
-    const identity = JSON.stringify([record.kind, record.subject, duplicateKey.detail]);
-    const previousAtMs = lastSeenAtMs.get(identity);
-    lastSeenAtMs.set(identity, record.timeMs);
-    return previousAtMs !== undefined && Math.abs(record.timeMs - previousAtMs) < duplicateKey.windowMs;
+    if (is(record, 'app.changed')) return repeats(record, record.timeMs, clockErrorMs);
+    if (is(record, 'container.crashed')) return repeats(record, record.container, clockErrorMs);
+    const isPerClient =
+      isAbout(record, 'connection') && record.subject.endsWith('/etcd-raft') && isObserver(record.instance);
+    return isPerClient && repeats(record, record.server ?? record.causes?.[0]?.subject, reactionMs);
   };
   return sortByTime(
     records.flatMap((record, arrival) => {
@@ -151,27 +160,4 @@ export function readEvents(records: readonly EvidenceRecord[]): Event[] {
       return isDuplicate(record) ? [] : createEvent(fields, arrival, { text, title, remedy });
     }),
   );
-}
-
-/**
- * Returns how to recognize duplicates of a record, if its kind can have any. An object change is reported
- * once per symptom, a restarted kubelet reports old crashes again, and an observer component reports a lost
- * connection once per etcd client.
- */
-function duplicateKeyOf(
-  record: StepRecord,
-): { readonly detail: string | number | undefined; readonly windowMs: number } | undefined {
-  switch (record.kind) {
-    case 'app.changed':
-      return { detail: record.timeMs, windowMs: clockErrorMs };
-    case 'container.crashed':
-      return { detail: record.container, windowMs: clockErrorMs };
-    case 'connection.lost':
-    case 'connection.moved':
-      return record.subject.endsWith('/etcd-raft') && isObserver(record.instance)
-        ? { detail: record.server ?? record.causes?.[0]?.subject, windowMs: reactionMs }
-        : undefined;
-    default:
-      return undefined;
-  }
 }

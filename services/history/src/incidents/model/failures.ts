@@ -1,4 +1,4 @@
-import { type Event, is, isAbout, isPauseCommand } from './events.js';
+import { type Event, is, isAbout, isExit, isPauseCommand } from './events.js';
 import { forever, type Span } from './spans.js';
 
 /** The period of a failure, fault, command or CPU shortage. `onset` is the event that started it. */
@@ -22,61 +22,36 @@ export interface Failure extends Disturbance {
   readonly end?: Event | undefined;
 }
 
-type State = 'serving' | Failure['mode'];
+/** Returns undefined if the event says nothing about the state of a component that is in `mode`. */
+function stateAfter(
+  event: Event,
+  mode: Failure['mode'] | undefined,
+): Failure['mode'] | 'serving' | undefined {
+  if (isExit(event) || is(event, 'component.stopping', 'component.failed')) return 'down';
+  if (is(event, 'component.ready', 'component.removed')) return 'serving';
+  // A process that is down has to become ready.
+  if (mode === 'down' || !is(event, 'component.silent', 'component.answering')) return undefined;
+  return is(event, 'component.silent') ? 'unresponsive' : 'serving';
+}
 
-const exitTransitions = {
-  'component.stopping': 'down',
-  'component.failed': 'down',
-  'component.ended': 'down',
-  'component.exited': 'down',
-} as const;
-const recoveryTransitions = { 'component.ready': 'serving', 'component.removed': 'serving' } as const;
-
-/**
- * Maps a component's state and an event kind to its next state. Unlisted events leave the state unchanged.
- */
-const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>> = {
-  serving: { ...exitTransitions, 'component.silent': 'unresponsive' },
-  unresponsive: {
-    ...exitTransitions,
-    ...recoveryTransitions,
-    'component.silent': 'unresponsive',
-    'component.answering': 'serving',
-  },
-  down: { ...exitTransitions, ...recoveryTransitions },
-};
-
-/** Runs the state machine of each component. Returns the failures sorted by start time. */
+/** Returns the failures of all components, sorted by start time. */
 export function failuresIn(events: readonly Event[]): Failure[] {
-  const finishedFailures: Failure[] = [];
+  const failures: Failure[] = [];
   const openFailures = new Map<string, Failure>();
-  for (const event of events) {
-    if (!isAbout(event, 'component')) continue;
+  for (const event of events.filter((other) => isAbout(other, 'component'))) {
     const { name: component, timeMs } = event;
-    const currentFailure = openFailures.get(component);
-    const nextState = transitions[currentFailure?.mode ?? 'serving'][event.kind];
-    if (currentFailure !== undefined && is(event, 'component.started')) {
-      openFailures.set(component, { ...currentFailure, restart: event });
-    } else if (currentFailure !== undefined && nextState === currentFailure.mode) {
-      openFailures.set(component, {
-        ...currentFailure,
-        sightings: [...currentFailure.sightings, event],
-        restart: undefined,
-      });
-    } else if (nextState !== undefined) {
-      if (currentFailure !== undefined)
-        finishedFailures.push({ ...currentFailure, toMs: timeMs, end: event });
-      if (nextState === 'serving') openFailures.delete(component);
-      else
-        openFailures.set(component, {
-          ...beginningWith(event),
-          component,
-          sightings: [event],
-          mode: nextState,
-        });
+    const open = openFailures.get(component);
+    const mode = stateAfter(event, open?.mode);
+    if (open && is(event, 'component.started')) openFailures.set(component, { ...open, restart: event });
+    else if (open && mode === open.mode)
+      openFailures.set(component, { ...open, sightings: [...open.sightings, event], restart: undefined });
+    else if (mode !== undefined) {
+      if (open) failures.push({ ...open, toMs: timeMs, end: event });
+      if (mode === 'serving') openFailures.delete(component);
+      else openFailures.set(component, { ...beginningWith(event), component, sightings: [event], mode });
     }
   }
-  return [...finishedFailures, ...openFailures.values()].sort((a, b) => a.fromMs - b.fromMs);
+  return [...failures, ...openFailures.values()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
 /**

@@ -26,6 +26,17 @@ export interface Observation extends Pick<Step, 'containerState' | 'machine'> {
    */
   readonly result: 'absent' | 'unreachable' | 'unanswered' | 'connected' | 'sameProcess' | 'newProcess';
   readonly loss?: Loss | undefined;
+  /** Only in the observation that a new process of history-0 makes of its predecessor. */
+  readonly restart?: Restart | undefined;
+}
+
+export interface Restart {
+  readonly atMs: number;
+  /** False if the previous process may have been stopped by `kubelab down`. */
+  readonly isUnplanned: boolean;
+  /** The components that were running before the downtime, and the number of all components. */
+  readonly running: readonly string[];
+  readonly componentCount: number;
 }
 
 /** How and when history-0 lost its connection to a component. */

@@ -1,27 +1,32 @@
+import type { Outage } from './api-outages.js';
 import { createEvent, type Event, is, isAbout } from './events.js';
+import type { Evidence } from './evidence.js';
 import { type Disturbance, downtimeOf, type Failure } from './failures.js';
-import { collectPerMembership, type Membership } from './membership.js';
-import { covers, intersectSpans, mergeSpans, overlap, type Span } from './spans.js';
+import { collectPerMembership, membershipsOf } from './membership.js';
+import { covers, intersectSpans, mergeSpans, overlap } from './spans.js';
 import { sampleGapMs, timingErrorMs } from './tolerances.js';
-
-interface QuorumInput {
-  readonly events: readonly Event[];
-  readonly failures: readonly Failure[];
-  readonly memberships: readonly Membership[];
-  readonly writeOutages: readonly (Span & { readonly earliestMs: number })[];
-}
 
 /**
  * Derives `raft.majorityLost` and `raft.majorityBack` events from the periods in which too few etcd members
  * could vote and API writes stalled.
  */
-export function deriveQuorumEvents({ events, failures, memberships, writeOutages }: QuorumInput): Event[] {
-  const raftActivity = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
+export function deriveQuorumEvents(
+  events: readonly Event[],
+  failures: readonly Failure[],
+  writeOutages: readonly Outage[],
+  { components }: Evidence,
+): Event[] {
+  const memberships = membershipsOf('etcd-raft', events, components);
   const signsOfLife = events.filter((event) => isAbout(event, 'raft') || is(event, 'machine.overloaded'));
   const nonVotingPeriodsOf = (member: string) =>
     failures
-      .filter(({ component }) => component === member)
-      .flatMap((failure) => nonVotingPeriods(failure, raftActivity, signsOfLife));
+      .filter(({ component, onset }) => component === member && onset.starvedBy?.cpuLimit === undefined)
+      .flatMap((failure) =>
+        nonVotingPeriods(
+          failure,
+          signsOfLife.filter(({ instance }) => instance === member),
+        ),
+      );
   const noQuorumSpans = collectPerMembership(memberships, (members) =>
     intersectSpans(members.map(nonVotingPeriodsOf), Math.ceil(members.length / 2)),
   );
@@ -61,27 +66,18 @@ export function deriveQuorumEvents({ events, failures, memberships, writeOutages
  */
 function nonVotingPeriods(
   failure: Failure,
-  raftActivity: readonly Event[],
-  signsOfLife: readonly Event[],
+  ownSteps: readonly Event[],
 ): (Disturbance & Pick<Failure, 'end'>)[] {
-  const { component, mode, onset, toMs } = failure;
-  const unresponsiveSpan = { fromMs: onset.untilMs ?? onset.timeMs + sampleGapMs, toMs };
-  const firstActivity = raftActivity.find(
-    ({ instance, timeMs }) => instance === component && covers(unresponsiveSpan, timeMs),
-  );
-  if (mode === 'unresponsive' && firstActivity !== undefined && firstActivity.timeMs < toMs) {
-    return [{ onset, fromMs: onset.timeMs, toMs: firstActivity.timeMs }];
-  }
+  const { mode, onset, toMs } = failure;
+  const stepsSince = (fromMs: number) => ownSteps.filter(({ timeMs }) => covers({ fromMs, toMs }, timeMs));
+  const { timeMs: activeMs = toMs } =
+    stepsSince(onset.untilMs ?? onset.timeMs + sampleGapMs).find((step) =>
+      is(step, 'raft.followed', 'raft.elected'),
+    ) ?? {};
+  if (mode === 'unresponsive' && activeMs < toMs) return [{ onset, fromMs: onset.timeMs, toMs: activeMs }];
   const end = failure.restart ?? failure.end;
   // On a busy machine, a new process needs seconds to load.
-  const startup = { fromMs: end?.timeMs ?? toMs, toMs };
-  const ownSteps = signsOfLife.filter(
-    ({ instance, timeMs }) => instance === component && covers(startup, timeMs),
-  );
-  const firstStep = ownSteps.some((event) => is(event, 'machine.overloaded')) ? ownSteps[0] : undefined;
-  return downtimeOf(failure).map((downtime) => ({
-    ...downtime,
-    toMs: firstStep?.timeMs ?? startup.fromMs,
-    end,
-  }));
+  const startup = stepsSince(end?.timeMs ?? toMs);
+  const firstStep = startup.some((step) => is(step, 'machine.overloaded')) ? startup[0] : end;
+  return downtimeOf(failure).map((downtime) => ({ ...downtime, toMs: firstStep?.timeMs ?? toMs, end }));
 }

@@ -2,41 +2,49 @@
 
 import type { Outage } from './api-outages.js';
 import { type Event, is, isExit, rangeOf, sortByTime, withExactTime } from './events.js';
-import { isComponentKind, nameOf } from './names.js';
+import { isComponentKind } from './names.js';
 import { stateOf } from './periods/contract.js';
-import { covers, type Span, widenSpan } from './spans.js';
+import { sawExit } from './periods/witnesses.js';
+import { covers, forever, type Span, widenSpan } from './spans.js';
 import { clockErrorMs, inFlightMs, recurrenceMs, timingErrorMs } from './tolerances.js';
 
-export const dateByWriteOutages = (events: readonly Event[], outages: readonly Outage[]): Event[] =>
-  dateSilences(dateLateExits(events, outages), outages);
+export function dateByWriteOutages(events: readonly Event[], outages: readonly Outage[]): Event[] {
+  const exitTimesMs = dateLateExits(events, outages);
+  // One failure suffices to begin an outage, so each outage dates at most one silence.
+  const unusedOutages = new Set(outages);
+  const date = (event: Event): Event => {
+    const exitMs = exitTimesMs.get(event) ?? forever;
+    if (exitMs < event.timeMs) return { ...withExactTime(event, exitMs), wording: undefined };
+    if (!is(event, 'component.silent') || !isComponentKind(event.name, 'etcd-raft', 'apiserver'))
+      return event;
+    const outage = outages.find(({ fromMs }) => covers(widenSpan(rangeOf(event), 0, clockErrorMs), fromMs));
+    if (outage === undefined || !unusedOutages.delete(outage)) return event;
+    return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
+  };
+  return sortByTime(events.map(date));
+}
 
 /**
  * A busy history-0 may learn of an exit only from the restart. For etcd members, this would also hide a lost
- * quorum, so their exits are moved back to the first evidence since their last sign of life.
+ * quorum, so their exits are dated by the first evidence since their last sign of life.
  */
-function dateLateExits(events: readonly Event[], writeOutages: readonly Span[]): readonly Event[] {
-  const isMemberExit = (event: Event) =>
-    is(event, 'component.ended') && isComponentKind(event.name, 'etcd-raft');
-  const lateExits = events.filter((event) => isMemberExit(event) && event.inferred);
-  if (lateExits.length === 0) return events;
+function dateLateExits(events: readonly Event[], writeOutages: readonly Span[]): Map<Event, number> {
+  const exits = events.filter(
+    (event) => is(event, 'component.ended') && isComponentKind(event.name, 'etcd-raft'),
+  );
+  const mayHaveExitedAt = (exit: Event, timeMs: number) => covers(sinceLastSignOfLife(exit, events), timeMs);
   const timesMs = new Map<Event, number>();
   // A follower has found its connection to the leader closed, and the next one refused.
-  for (const exit of lateExits) {
-    const period = sinceLastSignOfLife(exit, events);
-    const witness = events.find(
-      ({ kind, timeMs, causes: [cause] }) =>
-        kind === 'raft.leaderLost' &&
-        covers(period, timeMs) &&
-        cause?.kind === 'failure' &&
-        !cause.inferred &&
-        nameOf(cause.subject) === exit.name,
+  const reports = events.filter((event) => is(event, 'raft.leaderLost') && sawExit(event));
+  for (const exit of exits.filter(({ inferred }) => inferred)) {
+    const report = reports.find(
+      ({ causes, timeMs }) => causes[0]?.subject === exit.subject && mayHaveExitedAt(exit, timeMs),
     );
-    if (witness !== undefined) timesMs.set(exit, witness.timeMs);
+    if (report !== undefined) timesMs.set(exit, report.timeMs);
   }
   // Writes stalled from another member's exit until this member was back, which one exit cannot explain.
-  const exitTimesMs = events.filter(isMemberExit).map((exit) => timesMs.get(exit) ?? exit.timeMs);
-  const undated = lateExits.filter((event) => !timesMs.has(event));
-  const mayHaveExitedAt = (exit: Event, timeMs: number) => covers(sinceLastSignOfLife(exit, events), timeMs);
+  const exitTimesMs = exits.map((exit) => timesMs.get(exit) ?? exit.timeMs);
+  const undated = exits.filter((exit) => exit.inferred && !timesMs.has(exit));
   for (const exit of undated) {
     const { fromMs } = writeOutages.find((span) => covers(span, exit.timeMs)) ?? {};
     if (fromMs === undefined || exit.timeMs - fromMs < timingErrorMs) continue;
@@ -49,12 +57,7 @@ function dateLateExits(events: readonly Event[], writeOutages: readonly Span[]):
     else if (suspects.length > 1 && suspects.includes(exit))
       for (const other of suspects) timesMs.set(other, fromMs);
   }
-  return sortByTime(
-    events.map((event) => {
-      const timeMs = timesMs.get(event) ?? event.timeMs;
-      return timeMs < event.timeMs ? { ...withExactTime(event, timeMs), wording: undefined } : event;
-    }),
-  );
+  return timesMs;
 }
 
 function sinceLastSignOfLife(exit: Event, events: readonly Event[]): Span {
@@ -67,18 +70,4 @@ function sinceLastSignOfLife(exit: Event, events: readonly Event[]): Span {
   const { timeMs = 0, untilMs = timeMs, kind } = events.findLast(isSignOfLife) ?? {};
   const aliveUntilMs = kind === 'component.silent' ? exit.timeMs : untilMs - inFlightMs;
   return { fromMs: Math.max(aliveUntilMs, exit.timeMs - recurrenceMs), toMs: exit.timeMs };
-}
-
-/** Uses the first stalled API request to estimate when an etcd member or apiserver became unresponsive. */
-function dateSilences(events: readonly Event[], outages: readonly Outage[]): Event[] {
-  // One failure suffices to begin an outage, so each outage is used for at most one failure.
-  const unusedOutages = new Set(outages);
-  const refineTime = (event: Event): Event => {
-    if (!is(event, 'component.silent') || !isComponentKind(event.name, 'etcd-raft', 'apiserver'))
-      return event;
-    const outage = outages.find(({ fromMs }) => covers(widenSpan(rangeOf(event), 0, clockErrorMs), fromMs));
-    if (outage === undefined || !unusedOutages.delete(outage)) return event;
-    return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
-  };
-  return sortByTime(events.map(refineTime));
 }

@@ -5,7 +5,7 @@ import type { Assessment } from '../inference/assessment.js';
 import { missingKindOf } from '../inference/delays.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
-import { type Event, is, mayBeDatedLate, sortByTime } from '../model/events.js';
+import { type Event, is, mayBeDatedLate } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind, nameOf } from '../model/names.js';
 import { covers, forever, overlap } from '../model/spans.js';
@@ -23,10 +23,10 @@ export function notesOf(
   model: ClusterModel,
   recoveredAtMs: number | undefined,
 ): string[] {
-  const { graph, services, delays } = assessment;
+  const { graph, delays } = assessment;
   const { startMs, lastMs } = graph;
-  const notes = services
-    .flatMap(({ switchover }) => switchover ?? [])
+  const notes = graph
+    .events('service.switched')
     .map(
       ({ name, pods = [], timeMs }) =>
         `${servicesText([name])} switched to ${listText(pods.map(nameOf))} after ${formatTimeSpan(timeMs - startMs)}.`,
@@ -111,14 +111,11 @@ function earlierFailureNotes(graph: IncidentGraph, { failures }: ClusterModel): 
 }
 
 /** Returns a note if the last failed component became ready long after clients were served again. */
-function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredAtMs = forever): string[] {
-  const readyEvents = conditions.flatMap(({ type, closedBy }) =>
-    type === 'down' && closedBy !== undefined && is(closedBy, 'component.ready') ? closedBy : [],
-  );
-  return sortByTime(readyEvents)
-    .slice(-1)
-    .filter(({ timeMs }) => timeMs > recoveredAtMs + lateReportMs)
-    .map(({ name, timeMs }) => `${name} was ready again after ${formatTimeSpan(timeMs - startMs)}.`);
+function lateRecoveryNotes(graph: IncidentGraph, recoveredAtMs = forever): string[] {
+  const returns = graph.conditionsOf('down').filter(({ closedBy }) => closedBy?.kind === 'component.ready');
+  const last = returns.sort((a, b) => a.toMs - b.toMs).at(-1);
+  if (last === undefined || last.toMs <= recoveredAtMs + lateReportMs) return [];
+  return [`${last.name} was ready again after ${formatTimeSpan(last.toMs - graph.startMs)}.`];
 }
 
 /**

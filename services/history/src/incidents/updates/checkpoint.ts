@@ -1,5 +1,4 @@
-import type { Measurements } from '../availability/measure.js';
-import { type Analysis, analyze, type ExplainedIncident } from '../explain.js';
+import { type Analysis, analyze } from '../explain.js';
 import type { Evidence } from '../model/evidence.js';
 import { membershipsOf } from '../model/membership.js';
 import { clipSpans, forever, type Span } from '../model/spans.js';
@@ -56,27 +55,28 @@ export function analyzeFrom(
 }
 
 function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undefined): Analysis {
-  const analysis = analyze(evidence, (measured: Measurements) =>
-    past === undefined ? measured : withPastStates(past, measured),
-  );
+  return trackedAt(atMs, analyze(evidence, past && ((measured) => withPastStates(past, measured))));
+}
+
+function trackedAt(atMs: number, analysis: Analysis): Analysis {
   return { ...analysis, incidents: analysis.incidents.filter(({ finalMs }) => finalMs >= atMs) };
 }
 
 /**
- * Moves a checkpoint forward to `atMs`. `analysis` is the result of analyzeFrom(). Pure.
+ * Moves a checkpoint forward to `atMs`. `result` is that of analyzeFrom(). Pure.
  *
  * A report can depend on another incident: a lost quorum needs two failures, one of which may have been
  * repaired long ago. Instead of listing such dependencies, this function tentatively removes old evidence,
  * and pins it if a conclusion changes. Each call also tries again to remove one pinned batch.
  */
-export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
+export function advanceCheckpoint(previous: Checkpoint, result: Analysis, atMs: number): Checkpoint {
   const evidenceFromMs = atMs - longestTimeoutMs;
-  const trackedIncidents = analysis.incidents.filter(({ finalMs }) => finalMs >= atMs);
+  const analysis = trackedAt(atMs, result);
   const oldestMs =
-    Math.min(atMs, ...trackedIncidents.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
+    Math.min(atMs, ...analysis.incidents.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
-  const expectedConclusions = serializeConclusions(analysis, trackedIncidents, atMs);
-  const requiredItems = findNeededItems(analysis, trackedIncidents, evidenceFromMs);
+  const expectedConclusions = serializeConclusions(analysis, atMs);
+  const requiredItems = findNeededItems(analysis, evidenceFromMs);
   const pinnedItems = new Set(previous.pinnedBatches.flat());
   let { evidence } = analysis.model;
   const removableItems = new Set(
@@ -89,19 +89,15 @@ export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs
     if (batch.length === 0) continue;
     const reducedEvidence = withoutItems(evidence, new Set(batch));
     const trialAnalysis = analyzeAfter(atMs, reducedEvidence, past);
-    if (serializeConclusions(trialAnalysis, trialAnalysis.incidents, atMs) === expectedConclusions)
-      evidence = reducedEvidence;
+    if (serializeConclusions(trialAnalysis, atMs) === expectedConclusions) evidence = reducedEvidence;
     else pinnedBatches.push(batch);
   }
-  evidence = shortenCrashLoops(evidence, {
-    records: analysis.model.evidence.records,
-    trackedIncidents,
-    beforeMs: evidenceFromMs,
-    analyze: (reducedEvidence) => analyzeAfter(atMs, reducedEvidence, past),
-  });
+  evidence = shortenCrashLoops(evidence, analysis, evidenceFromMs, (reduced) =>
+    analyzeAfter(atMs, reduced, past),
+  );
   const retainedEvidence = selectRetained(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
   return {
-    originMs: previous.originMs,
+    ...previous,
     atMs,
     evidenceFromMs,
     retainedEvidence,
@@ -111,11 +107,7 @@ export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs
 }
 
 /** Serializes the reports and the cluster state after `atMs`, so that two analyses can be compared. */
-function serializeConclusions(
-  { model, measurements }: Analysis,
-  trackedIncidents: readonly ExplainedIncident[],
-  atMs: number,
-): string {
+function serializeConclusions({ model, measurements, incidents }: Analysis, atMs: number): string {
   const { failures, actions, api, events, evidence } = model;
   const periods: (readonly Span[])[] = [
     failures,
@@ -128,7 +120,7 @@ function serializeConclusions(
   ];
   const laterPeriod = { fromMs: atMs, toMs: forever };
   return JSON.stringify(
-    [trackedIncidents.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, laterPeriod))],
+    [incidents.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, laterPeriod))],
     // Ignore `arrival`, the index of a record, because it changes when earlier records are removed.
     (key, value) => (key === 'arrival' ? undefined : value),
   );

@@ -11,27 +11,23 @@ const batchMin = 200;
 
 type TrackedIncident = Analysis['incidents'][number];
 
-interface Context {
-  readonly trackedIncidents: readonly TrackedIncident[];
-  /** The records from which `trackedIncidents` was assembled. */
-  readonly records: Evidence['records'];
-  /** Only evidence (recorded events and traffic samples) from before this time may be removed. */
-  readonly beforeMs: number;
-  analyze(evidence: Evidence): Analysis;
-}
-
 /**
  * Removes the middle of each long crash loop, which would otherwise slow every update. Does nothing if that
- * would change the identity or state of a loop, or the impact of another incident. Pure.
+ * would change the identity or state of a loop, or the impact of another incident. Only evidence from before
+ * `beforeMs` is removed. Pure.
  */
-export function shortenCrashLoops(evidence: Evidence, context: Context): Evidence {
-  const { trackedIncidents, analyze } = context;
+export function shortenCrashLoops(
+  evidence: Evidence,
+  { incidents: trackedIncidents, model }: Analysis,
+  beforeMs: number,
+  analyze: (evidence: Evidence) => Analysis,
+): Evidence {
   const currentOmissions = trackedIncidents.map(({ assessment }) => assessment.graph.omission);
   const unchangedEvidence = {
     ...evidence,
     omissions: currentOmissions.flatMap((omission) => omission ?? []),
   };
-  const middles = trackedIncidents.map((incident) => removableMiddleOf(incident, context));
+  const middles = trackedIncidents.map((incident) => removableMiddleOf(incident, model.evidence, beforeMs));
   if (middles.every((middle) => middle === undefined)) return unchangedEvidence;
   const reducedEvidence = withoutItems(evidence, new Set(middles.flatMap((middle) => middle?.items ?? [])));
   const plannedOmissions = middles.flatMap(
@@ -75,7 +71,8 @@ const isPartOfLoop = (event: Event): boolean =>
 
 function removableMiddleOf(
   { assessment: { graph, progress, services } }: TrackedIncident,
-  { records, beforeMs }: Context,
+  { records }: Evidence,
+  beforeMs: number,
 ): { readonly items: readonly EvidenceItem[]; readonly omission: Omission } | undefined {
   const middleEvents = [...graph.links.keys()]
     .slice(eventsPerEnd, -eventsPerEnd)

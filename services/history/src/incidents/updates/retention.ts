@@ -1,4 +1,4 @@
-import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
+import type { ConnectionCount } from '@kubelab/history/availability';
 import { pointsIn } from '../availability/readiness.js';
 import type { Analysis } from '../explain.js';
 import { allSpansOf } from '../inference/api-impact.js';
@@ -72,76 +72,59 @@ export function selectRetained(evidence: Evidence, period: Span): RetainedEviden
   return { ...oldEvidence, services, omissions: evidence.omissions };
 }
 
-export function prependRetained(retainedEvidence: RetainedEvidence, recentEvidence: Evidence): Evidence {
-  const services = new Map(recentEvidence.services.map((service) => [service.service, service]));
-  for (const oldService of retainedEvidence.services) {
-    const current = services.get(oldService.service);
-    services.set(oldService.service, current === undefined ? oldService : mergeService(oldService, current));
+export function prependRetained(retained: RetainedEvidence, recent: Evidence): Evidence {
+  const services = new Map(recent.services.map((service) => [service.service, service]));
+  for (const old of retained.services) {
+    const current = services.get(old.service);
+    services.set(old.service, {
+      service: old.service,
+      endpoints: mergePoints(old.endpoints, current?.endpoints),
+      backends: mergePoints(old.backends, current?.backends),
+      connections: mergeCounts(old.connections, current?.connections),
+      observations: mergeCounts(old.observations, current?.observations),
+    });
   }
   return {
-    ...recentEvidence,
-    omissions: retainedEvidence.omissions,
-    records: retainedEvidence.records.concat(recentEvidence.records),
-    apiConnections: mergeConnectionCounts(retainedEvidence.apiConnections, recentEvidence.apiConnections),
+    ...recent,
+    omissions: retained.omissions,
+    records: retained.records.concat(recent.records),
+    apiConnections: mergeCounts(retained.apiConnections, recent.apiConnections),
     services: [...services.values()],
   };
 }
 
-function mergeConnectionCounts(
-  oldSamples: readonly ConnectionCount[] = [],
-  recentSamples: readonly ConnectionCount[] = [],
-): ConnectionCount[] {
-  return oldSamples.concat(recentSamples).sort((a, b) => a.fromMs - b.fromMs);
+function mergeCounts(earlier: readonly ConnectionCount[] = [], later: readonly ConnectionCount[] = []) {
+  return earlier.concat(later).sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function mergeService(
-  oldService: ServiceAvailability,
-  recentService: ServiceAvailability,
-): ServiceAvailability {
-  const mergePoints = <Point extends { readonly timeMs: number }>(
-    earlier: readonly Point[] = [],
-    later: readonly Point[] = [],
-  ): Point[] => earlier.filter(({ timeMs }) => timeMs < (later[0]?.timeMs ?? forever)).concat(later);
-  return {
-    ...recentService,
-    endpoints: mergePoints(oldService.endpoints, recentService.endpoints),
-    backends: mergePoints(oldService.backends, recentService.backends),
-    connections: mergeConnectionCounts(oldService.connections, recentService.connections),
-    observations: mergeConnectionCounts(oldService.observations, recentService.observations),
-  };
+function mergePoints<Point extends { timeMs: number }>(
+  earlier: readonly Point[] = [],
+  later: readonly Point[] = [],
+) {
+  return earlier.filter(({ timeMs }) => timeMs < (later[0]?.timeMs ?? forever)).concat(later);
 }
 
-/** Returns the items that the tracked incidents consist of, and those that later events may refer to. */
-export function findNeededItems(
-  analysis: Analysis,
-  trackedIncidents: Analysis['incidents'],
-  beforeMs: number,
-): Set<EvidenceItem> {
+/** Returns the items that the incidents consist of, and those that later events may refer to. */
+export function findNeededItems(analysis: Analysis, beforeMs: number): Set<EvidenceItem> {
   const { records, apiConnections = [] } = analysis.model.evidence;
   const apiOutages = mergeSpans(
-    trackedIncidents
+    analysis.incidents
       .flatMap(({ assessment }) => allSpansOf(assessment.api))
       .map((span) => widenSpan(span, simultaneousMs)),
   );
   return new Set<EvidenceItem>([
-    ...findNeededRecords(analysis, trackedIncidents, beforeMs),
+    ...findNeededRecords(analysis, beforeMs),
     ...records.filter(
       (record) => isAbout(record, 'api') && apiOutages.some((span) => covers(span, record.timeMs)),
     ),
     ...apiConnections.filter((sample) => apiOutages.some((span) => overlap(span, sample))),
-    ...findNeededSamples(analysis, trackedIncidents, beforeMs),
+    ...findNeededSamples(analysis, beforeMs),
   ]);
 }
 
-function findNeededRecords(
-  { model, ownerOf }: Analysis,
-  trackedIncidents: Analysis['incidents'],
-  beforeMs: number,
-): EvidenceRecord[] {
+function findNeededRecords({ model, ownerOf, incidents }: Analysis, beforeMs: number): EvidenceRecord[] {
   const { records } = model.evidence;
-  const trackedEvents = new Set(
-    trackedIncidents.flatMap(({ assessment }) => [...assessment.graph.links.keys()]),
-  );
+  const trackedEvents = new Set(incidents.flatMap(({ assessment }) => [...assessment.graph.links.keys()]));
   const eventsOutsideIncidents = model.events.filter((event) => ownerOf(event) === undefined);
   // A cause reference resolves to the latest event of its kind and subject. Retain that event, or the
   // reference would wrongly match an older event in a tracked incident.
@@ -168,13 +151,9 @@ function findNeededRecords(
     .concat(failureRecords);
 }
 
-function findNeededSamples(
-  { measurements }: Analysis,
-  trackedIncidents: Analysis['incidents'],
-  beforeMs: number,
-): ConnectionCount[] {
+function findNeededSamples({ measurements, incidents }: Analysis, beforeMs: number): ConnectionCount[] {
   const impacts = Multimap.of(
-    trackedIncidents.flatMap(({ assessment }) => assessment.services),
+    incidents.flatMap(({ assessment }) => assessment.services),
     ({ measured }) => [measured.service],
   );
   return measurements.services.flatMap(({ service, samples }) => {
@@ -190,9 +169,7 @@ function findNeededSamples(
       ...successes.filter((sample) => outages.some((span) => overlap(span, sample))),
       ...latestSuccesses.values(),
       // Retain one success per incident, because its report says whether the Service had any traffic.
-      ...trackedIncidents.flatMap(
-        ({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? [],
-      ),
+      ...incidents.flatMap(({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? []),
     ];
   });
 }

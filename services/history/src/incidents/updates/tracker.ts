@@ -52,6 +52,7 @@ export function isLate(timeMs: number, nowMs: number): boolean {
 
 /** The earliest time that a record may describe. An observation can date a failure by the lost connection. */
 export function effectiveFromMs(record: EvidenceRecord): number {
+  if (record.kind === 'history.resumed') return record.earliestMs ?? record.timeMs;
   const loss = record.kind === 'component.observed' ? record.loss : undefined;
   return Math.min(loss?.earliestMs ?? forever, record.timeMs);
 }

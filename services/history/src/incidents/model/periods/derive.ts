@@ -1,4 +1,13 @@
-import { asExit, type Event, is, isAbout, rangeOf, sortByTime, withExactTime } from '../events.js';
+import {
+  asExit,
+  type Event,
+  is,
+  isAbout,
+  rangeOf,
+  readEvents,
+  sortByTime,
+  withExactTime,
+} from '../events.js';
 import type { Evidence } from '../evidence.js';
 import { actionsIn } from '../failures.js';
 import { signalCausesOf } from '../fallback-causes.js';
@@ -7,6 +16,7 @@ import { covers, forever } from '../spans.js';
 import { detectionMs, expiryMs, sampleGapMs, timingErrorMs } from '../tolerances.js';
 import { type ComponentEvidence, type Period, timelineOf, unresponsiveText } from './contract.js';
 import { isInterruption, isLatestVersion, signalBehind, withInterruption, withSignal } from './docker.js';
+import { withDowntime } from './downtime.js';
 import { type Gap, readGaps, responseOf } from './losses.js';
 import { cpuShortagesIn, withStalls } from './starvation.js';
 import { dateExit, dateSilence, witnessedComponents } from './witnesses.js';
@@ -21,17 +31,19 @@ function derivePeriods(evidence: ComponentEvidence): Period[] {
   return withStalls(periods, evidence);
 }
 
-/** Returns the events with those of each component's periods, instead of their sources. */
-export function withComponentPeriods(events: readonly Event[], { records, ...cluster }: Evidence): Event[] {
+/** Returns the recorded events, with those of each component's periods instead of their sources. */
+export function withComponentPeriods({ records, ...cluster }: Evidence): Event[] {
+  const observations = records.flatMap((record, arrival) =>
+    record.kind === 'component.observed' ? { ...record, arrival } : [],
+  );
+  const { events, sightings: observed } = observations.reduce(withDowntime, {
+    events: readEvents(records),
+    sightings: observations,
+  });
   const isOfComponent = (event: Event) => isAbout(event, 'component', 'docker');
   const byComponent = Multimap.of(events.filter(isOfComponent), ({ name }) => [name]);
   const witnesses = Multimap.of(events, witnessedComponents);
-  const sightings = Multimap.of(
-    records.flatMap((record, arrival) =>
-      record.kind === 'component.observed' ? { ...record, arrival } : [],
-    ),
-    ({ instance }) => [instance],
-  );
+  const sightings = Multimap.of(observed, ({ instance }) => [instance]);
   const shared = { ...cluster, shortages: cpuShortagesIn(events), actions: actionsIn(events) };
   const evidenceOf = (name: string, absences: ComponentEvidence['absences']): ComponentEvidence => ({
     ...shared,

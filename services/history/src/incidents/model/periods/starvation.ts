@@ -11,9 +11,6 @@ import { type ComponentEvidence, type Period, stateOf, timelineOf } from './cont
 /** A component reports its CPU limit at least this often while the limit throttles it. */
 export const throttlingGapMs = detectionMs + lateReportMs;
 
-/** Whether the component was only slowed by its CPU limit. */
-export const isThrottled = ({ onset }: Disturbance): boolean => onset.starvedBy?.cpuLimit !== undefined;
-
 export function cpuShortagesIn(events: readonly Event[]): Disturbance[] {
   return events
     .filter((event) => is(event, 'machine.overloaded'))

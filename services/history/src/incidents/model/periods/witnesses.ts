@@ -19,7 +19,7 @@ export function witnessedComponents(event: Event): readonly string[] {
 const provesReachable = (event: Event) =>
   is(event, 'raft.vote', 'raft.followed', 'raft.elected', 'raft.committed');
 const suspectsFailure = ({ causes: [cause] }: Event) => cause?.kind === 'failure';
-const sawExit = (event: Event) =>
+export const sawExit = (event: Event) =>
   is(event, 'component.exited') || (suspectsFailure(event) && event.causes[0]?.inferred !== true);
 
 export function dateSilence(silentEvent: Period, witnesses: readonly Event[]): Period {

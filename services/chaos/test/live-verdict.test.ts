@@ -104,8 +104,8 @@ t.test("if etcd does not recover, the outage is measured until the report's dead
     simulation.crash(memberName);
     const report = await verdict.report(makeHealedFault(clock.nowMs(), clock.nowMs() + 100));
     // The report waits 30 seconds for a recovery.
-    const { leaderlessMs, longestSilenceMs } = report;
-    t.ok(Math.min(leaderlessMs ?? 0, longestSilenceMs ?? 0) > 25_000, report.text.join('; '));
+    t.ok((report.longestSilenceMs ?? 0) > 25_000, report.text.join('; '));
+    t.equal(report.leaderlessMs, null, 'there is no history-0');
   });
 });
 
@@ -123,7 +123,7 @@ t.test('with the verdict off, etcd members are polled only during and shortly af
     t.ok(countPolls() > 10, `asked ${countPolls()} times in a second`);
     verdict.faultChanged({ id: 'f1', state: 'healed' });
     const report = await verdict.report(makeHealedFault(clock.nowMs() - 1_000, clock.nowMs()));
-    t.equal(report.leaderlessMs, 0);
+    t.match(report.text.join('\n'), `${memberName} is still the leader`);
 
     await timers.sleep(20_000);
     const pollsBefore = countPolls();

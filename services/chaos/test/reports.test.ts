@@ -2,7 +2,7 @@
 
 import type { FaultRecord } from '@kubelab/chaos';
 import { Recorder } from '@kubelab/checker';
-import type { Incident } from '@kubelab/history/incidents';
+import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import { unknownEffect } from '@kubelab/history/unknown-effect';
 import t from 'tap';
 import { buildFailoverReport } from '../src/report/failover-report.js';
@@ -172,7 +172,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   const { text, ...metrics } = buildFailoverReport(faultRecord, measurements, span);
   t.strictSame(metrics, {
     faultId: 'f1',
-    leaderlessMs: 350,
+    leaderlessMs: null,
     lostWrites: 0,
     ambiguousWrites: 1,
     watchResumeGapMs: 500,
@@ -182,7 +182,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   });
   t.match(
     text.join('\n'),
-    /kill leader: observed for 1.0 s\nwithout a leader for 350 ms; leaders: a, then b\n/,
+    /kill leader: observed for 1.0 s\nwithout a leader for an unknown time; leaders: a, then b\n/,
   );
   const reportWithIncident = buildFailoverReport(faultRecord, measurements, span, leaderKillIncident);
   t.match(
@@ -212,9 +212,46 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   );
   t.match(
     buildFailoverReport(faultRecord, measurements, span, incidentWithoutExit),
-    { leaderlessMs: 350 },
-    'without a recorded exit, the time comes from the Raft polls',
+    { leaderlessMs: null },
+    'the incident lacks the loss of the leader',
   );
+  const step = (timeMs: number, instance: string, kind: IncidentStep['kind']) => ({
+    ...stepDefaults,
+    number: 0,
+    timeMs,
+    instance,
+    kind,
+    subject: `component/${instance}`,
+  });
+  const injection = { ...leaderKillIncident, steps: leaderKillIncident.steps.slice(0, 1) };
+  const leaderlessMsWith = (...steps: IncidentStep[]) =>
+    buildFailoverReport(faultRecord, measurements, span, injection, steps).leaderlessMs;
+  const election = [
+    step(9_050, 'c', 'raft.leaderLost'),
+    step(9_100, 'a', 'raft.steppedDown'),
+    step(9_300, 'b', 'raft.elected'),
+  ];
+  t.equal(leaderlessMsWith(), null, 'the incident lacks the election');
+  t.equal(leaderlessMsWith(...election), 200, 'an overlapping incident has the election');
+  t.equal(
+    leaderlessMsWith(
+      ...election,
+      step(9_400, 'a', 'raft.steppedDown'),
+      step(9_500, 'c', 'raft.leaderLost'),
+      step(9_550, 'c', 'raft.elected'),
+    ),
+    250,
+    'elections add up, and the late step-down of an old leader does not count',
+  );
+  leaderHistory.add(2_100, [], 3);
+  t.equal(
+    leaderlessMsWith(...election, step(9_600, 'etcd', 'raft.majorityLost')),
+    600,
+    'etcd does not recover',
+  );
+  const steady = { ...measurements, leaderHistory: new LeaderHistory() };
+  steady.leaderHistory.add(950, viewsWithLeader('a', 1), 3);
+  t.equal(buildFailoverReport(pauseRecord, steady, span, injection).leaderlessMs, 0, 'the leader stays');
   // Without `verifiedUntilMs`, the verdict (the continuous consistency check) was off.
   const offReport = buildFailoverReport(
     faultRecord,

@@ -1,7 +1,7 @@
 import { describeHits, type FailoverReport, type FaultRecord, humanDuration } from '@kubelab/chaos';
-import { exitStepsOf, incidentLines, isTakeoverStep, takeoverText } from '@kubelab/history/incident-handover';
+import { incidentLines, isTakeoverStep, takeoverText } from '@kubelab/history/incident-handover';
 import { formatTimeSpan } from '@kubelab/history/incident-text';
-import type { Incident } from '@kubelab/history/incidents';
+import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
 import type { LeaderHistory } from './leader-history.js';
@@ -13,6 +13,8 @@ import type { ReadinessLog } from './readiness-log.js';
  * full timeline.
  */
 const leaderChangesMax = 5;
+/** The steps in which a leader stops leading. */
+const lossKinds = ['component.ended', 'component.exited', 'component.silent', 'raft.steppedDown'];
 
 /** The logs that the chaos service fills while it observes the cluster. Times are monotonic. */
 export interface Measurements {
@@ -43,39 +45,39 @@ export interface ReportSpan {
 
 /**
  * Computes the effects of a fault on kubelab's test clients. The leader changes and the impact are those of
- * the fault's incident. Pure.
+ * the fault's incident. `otherSteps` are those of overlapping incidents, which may own an election. Pure.
  */
 export function buildFailoverReport(
   record: Pick<FaultRecord, 'id' | 'text'> & Partial<Pick<FaultRecord, 'fault' | 'hits'>>,
   measurements: Measurements,
   span: ReportSpan,
   incident?: Incident,
+  otherSteps: readonly IncidentStep[] = [],
 ): FailoverReport {
   const { leaderHistory } = measurements;
   const { fromMs, toMs, verifiedUntilMs } = span;
   const steps = incident?.steps ?? [];
   const injectedAtMs = steps.find(({ subject }) => subject === `fault/${record.id}`)?.timeMs ?? Number.NaN;
-  const stepsInSpan = steps.filter(
-    ({ timeMs }) => timeMs >= injectedAtMs && timeMs <= injectedAtMs + toMs - fromMs,
+  const untilMs = injectedAtMs + toMs - fromMs;
+  const isInSpan = ({ timeMs }: IncidentStep) => timeMs >= injectedAtMs && timeMs <= untilMs;
+  const leaders = [leaderHistory.leaderAt(fromMs), ...leaderHistory.leadersBetween(fromMs, toMs)].filter(
+    (name, index, names) => index === 0 || name !== names[index - 1],
   );
-  const exactLeaderlessMs =
-    incident &&
-    measureElectionMs({ ...incident, steps: stepsInSpan }, leaderHistory.leaderAt(fromMs), {
-      kind: record.fault?.kind,
-      injectedAtMs,
-    });
-  const leaderlessMs =
-    (leaderHistory.leader === undefined ? undefined : exactLeaderlessMs) ??
-    leaderHistory.leaderlessMs(fromMs, toMs) ??
-    null;
+  const allSteps = [...steps, ...otherSteps].filter(isInSpan).sort((a, b) => a.timeMs - b.timeMs);
+  const leaderlessMs = measureLeaderlessMs(allSteps, {
+    leaders,
+    isImmediate: ['kill', 'pause', 'partition'].includes(record.fault?.kind ?? ''),
+    vacantUntilMs: leaderHistory.leader === undefined ? untilMs : undefined,
+  });
   const { text: clientLines, ...metrics } =
     verifiedUntilMs === undefined ? unmeasuredMetrics : clientMetrics(measurements, span);
   const leaderlessText = leaderlessMs === null ? 'an unknown time' : formatTimeSpan(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
     ...(record.hits === undefined ? [] : [`the fault had ${describeHits(record)}`]),
-    `without a leader for ${leaderlessText}${leaderText(leaderHistory.leaderAt(fromMs), leaderHistory.leadersBetween(fromMs, toMs))}`,
-    ...stepsInSpan
+    `without a leader for ${leaderlessText}${leaderText(leaders)}`,
+    ...steps
+      .filter(isInSpan)
       .filter(isTakeoverStep)
       .slice(0, leaderChangesMax)
       .map((step) => takeoverText(step, injectedAtMs)),
@@ -86,24 +88,39 @@ export function buildFailoverReport(
   return { faultId: record.id, ...incidentReference, leaderlessMs, ...metrics, text };
 }
 
+interface Leadership {
+  /** The leader before the fault, and its successors. */
+  readonly leaders: readonly (string | undefined)[];
+  /** The fault removes its target at once, so the loss of the first leader counts from the injection. */
+  readonly isImmediate: boolean;
+  /** The end of the report's span, if etcd has no leader then. */
+  readonly vacantUntilMs: number | undefined;
+}
+
 /**
- * Returns the time from the loss of the leader until the election. Returns
- * undefined unless there was exactly one election and the time of the loss is known. With lossy links, for
- * example, that time is unknown, and the caller falls back to the polled leader samples.
+ * Adds up the times from each loss of the leader until the next election. `steps` begin with the injection.
+ * Returns null without steps, or if they lack an election or a loss that has happened.
  */
-function measureElectionMs(
-  incident: Incident,
-  leader: string | undefined,
-  { kind, injectedAtMs }: { readonly kind: string | undefined; readonly injectedAtMs: number },
-): number | undefined {
-  const exitAtMs = exitStepsOf(incident, leader ?? '')[0]?.timeMs;
-  // These faults remove the leader at once, so the time counts from the injection, as in the incident.
-  const isImmediate = kind === 'kill' ? exitAtMs !== undefined : kind === 'partition' || kind === 'pause';
-  const leaderLostAtMs = isImmediate ? injectedAtMs : exitAtMs;
-  const [election, secondElection] = incident.steps.filter(({ kind }) => kind === 'raft.elected');
-  if (leaderLostAtMs === undefined || election === undefined || secondElection !== undefined)
-    return undefined;
-  return election.timeMs > leaderLostAtMs ? Math.round(election.timeMs - leaderLostAtMs) : undefined;
+function measureLeaderlessMs(
+  steps: readonly IncidentStep[],
+  { leaders, isImmediate, vacantUntilMs }: Leadership,
+): number | null {
+  const elections = steps.filter(({ kind }) => kind === 'raft.elected');
+  if (steps.length === 0 || (leaders.length > 1 && elections.length === 0)) return null;
+  const lengthsMs = [...elections, undefined].map((election, index) => {
+    const endMs = election?.timeMs ?? vacantUntilMs;
+    if (endMs === undefined) return 0;
+    const { instance: leader = leaders[0], timeMs: sinceMs = 0 } = elections[index - 1] ?? {};
+    // A member that loses its leader may be alone with that, unless it then wins the election.
+    const isLoss = ({ kind, instance, subject }: IncidentStep) =>
+      kind === 'raft.majorityLost' ||
+      (lossKinds.includes(kind) && subject === `component/${leader}`) ||
+      (['raft.leaderLost', 'raft.campaign'].includes(kind) && instance === (election?.instance ?? instance));
+    const loss = steps.find((step) => sinceMs < step.timeMs && step.timeMs <= endMs && isLoss(step));
+    return endMs - ((index === 0 && isImmediate ? steps[0] : loss)?.timeMs ?? Number.NaN);
+  });
+  const totalMs = Math.round(lengthsMs.reduce((sum, lengthMs) => sum + lengthMs));
+  return Number.isNaN(totalMs) ? null : totalMs;
 }
 
 type ClientMetrics = Omit<FailoverReport, 'faultId' | 'leaderlessMs'>;
@@ -191,8 +208,7 @@ function podMetrics(
   return { rescheduleMs: null, text: ['there are still fewer ready pods than before', ...text] };
 }
 
-function leaderText(before: string | undefined, laterLeaders: readonly string[]): string {
-  const newLeaders = laterLeaders.filter((name, index) => index > 0 || name !== before);
+function leaderText([before, ...newLeaders]: Leadership['leaders']): string {
   if (newLeaders.length === 0) return before === undefined ? '' : `; ${before} is still the leader`;
   return `; leaders: ${[before ?? 'none', ...newLeaders].join(', then ')}`;
 }

@@ -9,15 +9,13 @@ export interface MemberView {
   readonly voters?: readonly string[];
 }
 
-interface LeaderSample {
+interface LeaderChange {
   readonly atMs: number;
   /** The leader that a majority follows, or undefined if there is no such leader. */
   readonly leader: string | undefined;
-  readonly term: number;
 }
 
-/** Enough for 15 minutes of polls at the faster rate that applies during faults. */
-const samplesMax = 20_000;
+const changesMax = 2_000;
 
 /**
  * Returns the leader that a majority accepts: the member that claims to lead in the highest term, if a
@@ -36,44 +34,25 @@ export function findMajorityLeader(members: readonly MemberView[], memberCount: 
   return followers.length > (voters?.length ?? memberCount) / 2 ? leader.name : undefined;
 }
 
-/**
- * Records which member led etcd at each poll, for fault reports. Times are monotonic. Beyond `samplesMax`
- * samples, the oldest are dropped.
- */
+/** Records the latest changes of etcd's leader that polls have found. Times are monotonic. */
 export class LeaderHistory {
-  #samples: LeaderSample[] = [];
+  #changes: LeaderChange[] = [];
 
   add(atMs: number, members: readonly MemberView[], memberCount: number): void {
     const leader = findMajorityLeader(members, memberCount);
-    const term = Math.max(0, ...members.map((member) => member.term));
-    this.#samples.push({ atMs, leader, term });
-    if (this.#samples.length > samplesMax) this.#samples = this.#samples.slice(samplesMax / 10);
+    if (leader !== this.leader) this.#changes = [...this.#changes.slice(1 - changesMax), { atMs, leader }];
   }
 
   get leader(): string | undefined {
-    return this.#samples.at(-1)?.leader;
+    return this.#changes.at(-1)?.leader;
   }
 
-  /** Returns the leaders within the period, in order, without repetitions. */
+  /** Returns the members that became the leader within the period, in order. */
   leadersBetween(fromMs: number, toMs: number): string[] {
-    const leaderNames = this.#samples.flatMap(({ atMs, leader }) =>
-      atMs < fromMs || atMs > toMs || leader === undefined ? [] : leader,
-    );
-    return leaderNames.filter((name, index) => name !== leaderNames[index - 1]);
+    return this.#changes.flatMap(({ atMs, leader }) => (atMs > fromMs && atMs <= toMs && leader) || []);
   }
 
   leaderAt(atMs: number): string | undefined {
-    return this.#samples.findLast((sample) => sample.atMs <= atMs && sample.leader !== undefined)?.leader;
-  }
-
-  /** Returns the total time without a leader within the period, or undefined if there were no polls. */
-  leaderlessMs(fromMs: number, toMs: number): number | undefined {
-    const samplesInPeriod = this.#samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
-    if (samplesInPeriod.length === 0) return undefined;
-    let totalMs = 0;
-    samplesInPeriod.forEach(({ atMs, leader }, index) => {
-      if (leader === undefined) totalMs += (samplesInPeriod[index + 1]?.atMs ?? toMs) - atMs;
-    });
-    return Math.round(totalMs);
+    return this.#changes.findLast((change) => change.atMs <= atMs && change.leader !== undefined)?.leader;
   }
 }

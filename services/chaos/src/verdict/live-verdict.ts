@@ -14,7 +14,7 @@ import type { Address, Timer, TlsMaterial } from '@kubelab/world';
 import { type Addresses, ComponentCalls, ignoreWireError } from '../component-calls.js';
 import { buildFailoverReport, type Measurements } from '../report/failover-report.js';
 import { FailureLog } from '../report/failure-log.js';
-import { fetchFaultIncident } from '../report/fault-incident.js';
+import { fetchFaultIncidents } from '../report/fault-incident.js';
 import { GapLog } from '../report/gap-log.js';
 import { LeaderHistory } from '../report/leader-history.js';
 import { OperationLog } from '../report/operation-log.js';
@@ -261,13 +261,14 @@ export class LiveVerdict {
     checkers?.store.flushToLog();
     const { context, tls, components } = this.#dependencies;
     const address = currentValueOf(components)['history-0'];
-    const incident =
-      address && !this.#closed ? await fetchFaultIncident(context, { address, tls }, record.id) : undefined;
+    const [incident, ...others] =
+      address && !this.#closed ? await fetchFaultIncidents(context, { address, tls }, record.id) : [];
     return buildFailoverReport(
       record,
       measurements,
       { ...span, verifiedUntilMs: checkers?.store.checkedToMonotonicMs },
       incident,
+      others.flatMap(({ steps }) => steps),
     );
   }
 

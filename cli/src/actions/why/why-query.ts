@@ -79,21 +79,29 @@ async function explainObject(
   session: WhySession,
   query: WhyQuery & { readonly object: string },
 ): Promise<number> {
-  const { object, namespace, to, output } = query;
+  const { object, to, output } = query;
   const { evidence } = session;
-  const target = await resolveTarget(evidence, query);
-  const [name = '', podNamespace] = object.split('/').reverse();
-  const source: Target = target ?? { kind: 'Pod', namespace: podNamespace ?? namespace, name };
-  if (to !== undefined || source.kind === 'Ingress')
-    return printConnection(terminal, evidence, source, { ...query, from: object });
-  if (target === undefined)
-    return explainScheduling(terminal, session, `${source.namespace}/${name}`, query).finally(
-      () => output === 'text' && printPodDiagnosis(terminal, evidence, source),
-    );
-  const diagnosis = await diagnoseObject(evidence, target);
-  if (output === 'json') terminal.print(JSON.stringify(diagnosis, null, 2));
-  else for (const line of formatDiagnosis(terminal, diagnosis)) terminal.print(line);
-  return diagnosis.works ? 0 : 1;
+  const { target, hasKind } = await resolveTarget(evidence, query);
+  if (to !== undefined || target.kind === 'Ingress')
+    return printConnection(terminal, evidence, target, { ...query, from: object });
+  const printDiagnosis = async (...separator: string[]) => {
+    const diagnosis = await diagnoseObject(evidence, target);
+    const lines =
+      output === 'json' ? [JSON.stringify(diagnosis, null, 2)] : formatDiagnosis(terminal, diagnosis);
+    for (const line of [...separator, ...lines]) terminal.print(line);
+    return diagnosis.works ? 0 : 1;
+  };
+  if (hasKind) return printDiagnosis();
+  // The JSON and the exit code of `why POD` are documented as those of the scheduling decision.
+  return explainScheduling(terminal, session, `${target.namespace}/${target.name}`, query).finally(
+    async () => {
+      if (output === 'json') return;
+      await printDiagnosis('').catch((error: unknown) => {
+        if (!(error instanceof UsageError || error instanceof ApiError)) throw error;
+        terminal.progress(`its current state is unknown: ${error.message}`);
+      });
+    },
+  );
 }
 
 /** Returns 0 if an endpoint can be reached. Text output also diagnoses a failing target or Ingress. */
@@ -132,30 +140,19 @@ async function printConnection(
   return report.open ? 0 : 1;
 }
 
-/** Reads KIND/NAME. Returns undefined for a pod given as NAME or NAMESPACE/NAME. */
+/** Reads KIND/NAME, or a pod's NAME or NAMESPACE/NAME. */
 async function resolveTarget(
   evidence: Evidence,
   { object, namespace }: { readonly object: string; readonly namespace: string },
-): Promise<Target | undefined> {
-  const [kindName = '', name] = object.split('/');
-  const kindInfo = findResourceByName(kindName === 'claim' ? 'pvc' : kindName.toLowerCase());
-  if (kindInfo === undefined || name === undefined) return undefined;
+): Promise<{ readonly target: Target; readonly hasKind: boolean }> {
+  const [name = '', prefix] = object.split('/').reverse();
+  const pod: Target = { kind: 'Pod', namespace: prefix ?? namespace, name };
+  const kindInfo = prefix && findResourceByName(prefix === 'claim' ? 'pvc' : prefix.toLowerCase());
   // A namespace can have the name of a kind, such as `ingress` or `jobs`.
-  if ((await getObject(evidence, 'Pod', { namespace: kindName, name })) !== undefined) return undefined;
+  if (!kindInfo || (await getObject(evidence, 'Pod', pod))) return { target: pod, hasKind: false };
   const kind = diagnosedKinds.find((candidate) => candidate === kindInfo.kind);
-  if (kind !== undefined) return { kind, namespace: kindInfo.namespaced ? namespace : '', name };
+  if (kind) return { target: { kind, namespace: kindInfo.namespaced ? namespace : '', name }, hasKind: true };
   throw new UsageError(
     `'kubelab why' explains Services, Ingresses, workloads, pods, PVCs and nodes; 'kubelab trace ${object}' shows the changes of any object`,
   );
-}
-
-/** Prints the output of `why pod/NAME` below the pod's scheduling decision. */
-async function printPodDiagnosis(terminal: Terminal, evidence: LiveEvidence, pod: Target): Promise<void> {
-  try {
-    const diagnosis = await diagnoseObject(evidence, pod);
-    for (const line of ['', ...formatDiagnosis(terminal, diagnosis)]) terminal.print(line);
-  } catch (error) {
-    if (!(error instanceof UsageError || error instanceof ApiError)) throw error;
-    terminal.progress(`its current state is unknown: ${error.message}`);
-  }
 }

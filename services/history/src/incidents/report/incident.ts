@@ -124,11 +124,7 @@ function downtimesOf({ graph, throttling }: Assessment, { failures }: ClusterMod
 }
 
 function faultPeriodsOf({ conditions }: IncidentGraph): Report['faultPeriods'] {
-  const periods = conditions
-    .filter(({ type }) => type === 'faultActive')
-    .map(({ openedBy, closedBy }) =>
-      intervalOf({ fromMs: openedBy.timeMs, toMs: closedBy?.timeMs ?? forever }),
-    );
+  const periods = conditions.filter(({ type }) => type === 'faultActive').map(intervalOf);
   return periods.length === 0 ? undefined : periods.slice(-intervalsMax);
 }
 

@@ -142,3 +142,18 @@ await t.test('a graceful restart of history-0 in a running cluster is an inciden
   });
   t.ok(Math.abs((incidents[0]?.startMs ?? 0) - fromMs) <= 500);
 });
+
+await t.test('the cluster has not stopped if one process survives, however late it reconnects', async (t) => {
+  const { simulation, advanceSeconds, startComponent, restartAndListIncidents } = await setUp();
+  const restarted = componentNames.slice(0, -1);
+  for (const name of ['history-0', ...restarted]) simulation.crash(name, { keepsUnsyncedWrites: true });
+  simulation.pause('endpoint-0');
+  await advanceSeconds(10);
+  for (const name of restarted) await startComponent(name);
+  simulation.world('reader').timers.setTimeout(() => simulation.resume('endpoint-0'), 1_000);
+  const titles = (await restartAndListIncidents()).map(({ title }) => title);
+  t.strictSame(
+    titles.filter((title) => title.endsWith('went down')).sort(),
+    ['history-0', ...restarted].map((name) => `${name} went down`).sort(),
+  );
+});

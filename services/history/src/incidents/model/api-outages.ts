@@ -106,12 +106,12 @@ export function apiOutagesIn(
     reads: findOutages('reads', 'handshakes'),
     refusedSpans,
     unansweredSpans: subtractSpans(writes, findOutages('writes')),
-    futileWaits: servers.flatMap(({ exits, handshakes }) =>
-      exits.flatMap((exit) => {
-        const wait = handshakes.find((stall) => overlap(stall, exit));
-        return wait === undefined ? [] : { ...wait, onset: exit.onset };
-      }),
-    ),
+    futileWaits: failures.flatMap((exit) => {
+      const wait = servers
+        .find(({ exits }) => exits.includes(exit))
+        ?.handshakes.find((stall) => overlap(stall, exit));
+      return wait === undefined ? [] : { ...wait, onset: exit.onset };
+    }),
     byServer: servers.flatMap(({ server, writes, silences, handshakes, exits }) => {
       const whileRunning = handshakes.filter((stall) => !exits.some((exit) => overlap(exit, stall)));
       return mergeOutages([...writes, ...silences, ...whileRunning]).map((outage) => ({ ...outage, server }));

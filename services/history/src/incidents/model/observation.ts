@@ -30,7 +30,7 @@ export interface Observation extends Pick<Step, 'containerState' | 'machine'> {
   readonly restart?: Restart | undefined;
 }
 
-export interface Restart {
+interface Restart {
   readonly atMs: number;
   /** False if the previous process may have been stopped by `kubelab down`. */
   readonly isUnplanned: boolean;

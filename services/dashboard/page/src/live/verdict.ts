@@ -6,7 +6,7 @@ import { nowMs } from '../objects/clock.js';
 import { components } from './live.js';
 import { recentIncidents } from './recent-incidents.js';
 
-/** The verdict of `kubelab status`. It is undefined until the dashboard's server has polled the components. */
+/** The verdict of `kubelab status`. It is undefined until the components have been polled. */
 export const verdict = computed((): Health | undefined => {
   const states = components.value;
   const apiResponds = failedApiKinds(states).length === 0;

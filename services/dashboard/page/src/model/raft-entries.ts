@@ -15,7 +15,7 @@ export interface RaftEntry extends RaftEvent {
 
 /**
  * Returns the elections and outages of etcd with the words and times of their incidents, latest first. An
- * observed event is listed only if no incident reports it, such as a vote, or an election that has just ended.
+ * observed event is listed only if no incident reports it, such as a vote or a very recent election.
  */
 export function raftEntriesOf(events: readonly RaftEvent[], activity: readonly Activity[]): RaftEntry[] {
   const unreported = new Set(events.toReversed());

@@ -61,7 +61,7 @@ interface Transfer {
   readonly cpuSeconds: Readonly<Record<string, number>>;
 }
 
-/** Measures how fast kubectl moves data to a pod and back, and verifies it. Returns the lines of the report. */
+/** Measures how fast kubectl moves data to a pod and back, and verifies it. Returns the report's lines. */
 export async function benchStreams({ root, rounds, only = '', json }: StreamsOptions): Promise<string[]> {
   const selectedRows = rows.filter(({ name }) => name.includes(only));
   if (selectedRows.length === 0) return [];

@@ -33,7 +33,7 @@ export function lineAt(origin: LogSource, body: Buffer, start: number): LogLine 
   return 'OE'.includes(streamLetter) ? { ...line, partial: true } : line;
 }
 
-/** Decodes the lines in groups of `groupSize`, so that few are in memory at once. Yields at least one group. */
+/** Decodes the lines in groups of `groupSize`, which bounds the memory. Yields at least one group. */
 export function* unpackLines(
   { sources, sourceIndexes, base64 }: PackedLines,
   groupSize: number,

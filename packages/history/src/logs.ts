@@ -65,7 +65,7 @@ export interface LogFilter {
  */
 export interface LogQuery extends LogFilter {
   /**
-   * The number of lines. Default 1,000, at most 10,000, or 25,000 with `from`. A response is also truncated at
+   * The number of lines. Default 1,000, at most 10,000, or 25,000 with `from`. A response also ends at
    * 4 MiB of lines.
    */
   readonly limit?: number | undefined;

@@ -6,13 +6,9 @@ import { withCommandLock } from '../../cluster/command-lock.js';
 import { containerDataDirectory } from '../../cluster/data-directory.js';
 import { claimDataDirectory, requireDataDirectory } from '../../cluster/data-ownership.js';
 import { isSupervisorRunning, requireSameRelease } from '../../cluster/running-cluster.js';
+import type { OpenFile } from '../../features/backup/archive.js';
 import { readChunks } from '../../features/backup/archive.js';
-import {
-  hasTerminal,
-  type OpenFile,
-  openFile,
-  writeAtomically,
-} from '../../features/backup/files.adapter.js';
+import { hasTerminal, openFile, writeAtomically } from '../../features/backup/files.adapter.js';
 import { listMemberFolders } from '../../features/backup/lost-cluster-file.js';
 import { pendingBackupPaths } from '../../features/backup/pending-backup.js';
 import {

@@ -16,7 +16,6 @@ import { ByteReader, quoteTarName, readTar, TarError } from '@kubelab/registry';
 import { UsageError } from '@kubelab/terminal';
 import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from '@kubelab/world';
 import { pluralize } from '@kubelab/world/helpers';
-import type { OpenFile } from './files.adapter.js';
 
 const formatVersion = 2;
 const entryNames = {
@@ -40,6 +39,18 @@ const trailerBytes = 4 * blockBytes;
  * snapshot.
  */
 const boltMagic = { offset: 16, value: 0xed0cdaed };
+
+/**
+ * An open backup file. It stays open, so that verification and restore read the same file even if its path is
+ * replaced.
+ */
+export interface OpenFile {
+  readonly path: string;
+  readonly sizeBytes: number;
+  /** Returns fewer bytes only at the end of the file. */
+  read(position: number, length: number): Promise<Uint8Array>;
+  close(): Promise<void>;
+}
 
 export interface BackupManifest {
   /** The version of kubelab that made the backup. */

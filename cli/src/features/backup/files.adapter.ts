@@ -9,19 +9,7 @@ import { createGunzip } from 'node:zlib';
 import { UsageError } from '@kubelab/terminal';
 import { codeOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { withCleanUp } from '../../host/signals.adapter.js';
-import { checkWhileUnpacking } from './archive.js';
-
-/**
- * An open backup file. It stays open, so that verification and restore read the same file even if its path is
- * replaced.
- */
-export interface OpenFile {
-  readonly path: string;
-  readonly sizeBytes: number;
-  /** Returns fewer bytes only at the end of the file. */
-  read(position: number, length: number): Promise<Uint8Array>;
-  close(): Promise<void>;
-}
+import { checkWhileUnpacking, type OpenFile } from './archive.js';
 
 const errnoMessages: Readonly<Record<string, string>> = {
   ENOENT: 'no such file or directory',

@@ -6,7 +6,7 @@ import { storeMethods } from './methods.js';
 
 /** The interval of checks. It grows during a long outage, in which status requests would fill the trace. */
 const checkIntervalMs = { min: 100, max: 400 };
-/** The search begins when a request has outlasted this many checks. Unlike a time, a count ignores a pause. */
+/** A search begins when a request has outlasted this many checks. Unlike a time, a count ignores pauses. */
 const overdueChecks = 3;
 const statusDeadlineMs = 150;
 

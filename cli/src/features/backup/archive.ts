@@ -27,7 +27,7 @@ const entryNames = {
 const manifestBytesMax = 64 * 1024;
 /** Twice etcd's default quota, because a snapshot's bbolt pages are only partly filled. */
 const snapshotBytesMax = 4 * 2 ** 30;
-/** Limits the disk space and time that a small gzip file can take. Files that are not gzipped have no limit. */
+/** Limits the disk space and time that a small gzip file can take. Other files have no limit. */
 const unpackedBytesMax = 16 * 2 ** 30;
 const gapsBytesMax = 2 * 2 ** 20;
 const volumesMax = 100_000;

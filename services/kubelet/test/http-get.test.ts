@@ -127,6 +127,6 @@ t.test('an h2c probe reaches a server that speaks only HTTP/2, and closes its co
   t.match(await probe('/other'), { ok: false, output: 'statuscode: 500' });
   t.match(await probe('/silent', true, 200), { ok: false, output: 'context deadline exceeded' });
   t.match(await probe('/', false), { ok: false });
-  await once(server.close(), 'close');
+  await new Promise((resolve) => server.close(resolve));
   t.match(await probe('/'), { ok: false, refused: true });
 });

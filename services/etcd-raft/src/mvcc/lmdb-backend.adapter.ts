@@ -182,10 +182,10 @@ export class LmdbBackend implements Backend {
   remove(versions: readonly Version[]): void {
     const batch = this.#currentBatch();
     for (const version of versions) {
-      if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
-      version.slab = undefined;
-      // A version that has not been written yet only needs to be dropped from the queue.
-      if (this.#queue.some(({ addedVersions }) => addedVersions.delete(version))) continue;
+      // An earlier transaction must still write the version: after a crash, it may be the key's newest one.
+      const isNeeded = this.#queue.some((queued) => queued !== batch && queued.addedVersions.has(version));
+      if (!isNeeded) this.#freeBody(version);
+      if (batch.addedVersions.delete(version)) continue;
       batch.removedVersions.push(version);
       this.#addQueuedBytes(batch, versionKeyBytes);
     }
@@ -369,11 +369,13 @@ export class LmdbBackend implements Backend {
       const oldestBatch = this.#cachedBatches.shift();
       if (oldestBatch === undefined) return;
       this.#cachedBytes -= oldestBatch.bytes;
-      for (const version of oldestBatch.versions) {
-        if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
-        version.slab = undefined;
-      }
+      for (const version of oldestBatch.versions) this.#freeBody(version);
     }
+  }
+
+  #freeBody(version: Version): void {
+    if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
+    version.slab = undefined;
   }
 
   async #replaceWithCompactCopy(path: string): Promise<void> {

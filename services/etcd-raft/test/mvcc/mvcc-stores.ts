@@ -88,11 +88,11 @@ const memoryKind: BackendKind = {
   open: () => openStore(new MemoryBackend(), memoryKind.open, () => undefined),
 };
 
-export function openLmdb(directory: string, removeFiles: () => void): TestStore {
+export function openLmdb(directory: string, removeFiles: () => void, writeIntervalMs = 1): TestStore {
   // Disable the cache, so that values are read from the file.
   const backend = new LmdbBackend({
     path: join(directory, 'state.mdb'),
-    writeIntervalMs: 1,
+    writeIntervalMs,
     cacheBytesMax: 0,
   });
   return openStore(backend, () => openLmdb(directory, removeFiles), removeFiles);

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { bytes, openLmdb, text } from './mvcc-stores.js';
+import { bytes, nextTurn, openLmdb, put, text, txnRequest } from './mvcc-stores.js';
 
 const writerScript = fileURLToPath(new URL('mvcc-crash-writer-main.js', import.meta.url));
 
@@ -50,6 +50,29 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     await dispose();
   }
   rmSync(directory, { recursive: true });
+});
+
+t.test('a compaction removes nothing from an earlier transaction that is not written yet', async (t) => {
+  const directory = t.testdir({ live: {}, crashed: {} });
+  const live = openLmdb(join(directory, 'live'), () => undefined, 600_000);
+  // Each large commit is a transaction that is written at once. The last, small one waits for the interval.
+  for (let index = 1; index <= 8; index += 1) {
+    live.store.txn(txnRequest(put('n', `${index}`), put('large', 'v'.repeat(2 ** 20))), undefined);
+    live.store.commit(index);
+  }
+  live.store.txn(txnRequest(put('n', '9')), undefined);
+  live.store.compact(live.store.revision);
+  live.store.commit(9);
+  while (live.store.durableIndex < 8) await nextTurn();
+  cpSync(join(directory, 'live/state.mdb'), join(directory, 'crashed/state.mdb'));
+  await live.dispose();
+  const { store, dispose } = openLmdb(join(directory, 'crashed'), () => undefined);
+  const result = store.range({ key: bytes('n') });
+  t.strictSame(
+    [store.appliedIndex, 'kvs' in result && result.kvs.map(({ value }) => text(value))],
+    [8, ['8']],
+  );
+  await dispose();
 });
 
 t.test('after a crash during a restore into LMDB, the store is empty', async (t) => {

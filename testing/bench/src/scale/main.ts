@@ -16,10 +16,16 @@ const hoursOfHistory = [1, 8];
  * (history-0) must first read its files.
  */
 const queries = [
+  'status',
+  'services',
   'incidents',
   'incidents last',
   'why deployment/app-0',
   'why service/lost -n kube-public',
+  'trace --limit 20',
+  'trace --summary',
+  'trace --summary --incident last',
+  'trace --about deployment/app-0',
   'logs --tail 100',
   `logs pod/${earlyPodName}`,
   'logs deployment/app-1',
@@ -70,6 +76,8 @@ async function* measureAtSize(root: string, pods: number): AsyncGenerator<{ hour
       for (const commandLine of queries)
         for (const name of [commandLine, `${commandLine}, again`])
           costs.push(await measureCost(name, commandRunner(commandLine), pid));
+      const capture = commandRunner(`trace --incident last --save ${hours}.pcapng`);
+      costs.push(await measureCost('trace --incident last --save FILE.pcapng', capture, pid));
       costs.push(...(await measureDashboardCosts(processes, application, pid)));
       costs.push(await measureCost('backup', commandRunner(`backup ${hours}.tar`)));
       costs.push(await measureCost('restore', commandRunner(`restore ${hours}.tar --yes`)));
@@ -117,8 +125,8 @@ async function measureCommand(
     ...commandLine.split(' '),
   ];
   const { code, stdout, stderr } = await run(process.execPath, args, { cwd: dataDirectory });
-  // `why` exits with 1 if the object is unhealthy, which is expected here.
-  if (code > Number(commandLine.startsWith('why')) || stdout === '')
+  // `why` and `status` exit with 1, because a pod and a scheduler are down.
+  if (code > Number(/^(why|status)/.test(commandLine)) || (stdout === '' && !commandLine.includes('--save')))
     throw new Error(`'${commandLine}' ended with ${code}: ${stdout}${stderr}`);
   return JSON.parse(stderr.slice(stderr.lastIndexOf('{')));
 }
@@ -127,5 +135,5 @@ function formatCost({ name, ms, client, history }: Cost): string {
   const formatNumber = (value: number) => value.toFixed(0).padStart(5);
   const formatUsage = ({ cpuMs, peakMiB }: Usage) =>
     `${formatNumber(cpuMs)} ms CPU ${formatNumber(peakMiB)} MiB`;
-  return `  ${name.padEnd(39)}${formatNumber(ms)} ms | client ${formatUsage(client)}${history ? ` | history-0 ${formatUsage(history)}` : ''}`;
+  return `  ${name.padEnd(41)}${formatNumber(ms)} ms | client ${formatUsage(client)}${history ? ` | history-0 ${formatUsage(history)}` : ''}`;
 }

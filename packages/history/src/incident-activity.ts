@@ -23,6 +23,9 @@ export interface Activity {
 /** An incident without its steps yields only its outages. */
 export type ActivitySource = IncidentSummary & { readonly steps?: readonly IncidentStep[] | undefined };
 
+/** The proxies notice an outage at slightly different times, which is not worth a mention. */
+const degradedMsMin = 500;
+
 type Line = Omit<Activity, 'incident'>;
 
 /** Returns what happened in the incidents, latest first. */
@@ -48,10 +51,10 @@ export function downServicesOf(incidents: readonly IncidentSummary[]): string[] 
 
 /** An incident in which no component was down, such as a partition or a crash loop, is named by its title. */
 function failureLinesOf(incident: IncidentSummary, steps: readonly IncidentStep[]): Line[] {
-  const { id, title, startMs, repairedMs, downtimes } = incident;
+  const { id, title, state, startMs, repairedMs, downtimes } = incident;
   if (downtimes.length === 0) {
     const start: Line = { atMs: startMs, name: `Incident ${id}:`, text: title, tone: 'warn' };
-    if (repairedMs === undefined) return [start];
+    if (state !== 'resolved' || repairedMs === undefined) return [start];
     return [start, { atMs: repairedMs, name: `Incident ${id}`, text: 'is resolved', tone: 'good' }];
   }
   return downtimes.flatMap((downtime): Line[] => {
@@ -110,14 +113,25 @@ function bindingLineOf(steps: readonly IncidentStep[]): Line[] {
 interface OutagePart extends OutageInterval {
   readonly service: string;
   readonly isDown: boolean;
+  /** Its end may be premature: failed connections are counted late, and none has succeeded since. */
+  readonly isUnconfirmed: boolean;
   readonly incident: IncidentSummary;
 }
 
 /** Adjacent parts form one outage, even if they belong to different incidents. */
 function serviceActivityOf(incidents: readonly IncidentSummary[]): Activity[] {
   const parts = incidents.flatMap((incident) =>
-    incident.effect.services.flatMap(({ service, down, degraded }) =>
-      [...down, ...degraded].map((part) => ({ ...part, service, isDown: down.includes(part), incident })),
+    incident.effect.services.flatMap(({ service, down, degraded, isRecoveryObserved }) =>
+      [...down, ...degraded].map((part, _, all) => ({
+        ...part,
+        service,
+        isDown: down.includes(part),
+        isUnconfirmed:
+          incident.state === 'ongoing' &&
+          !isRecoveryObserved &&
+          all.every(({ fromMs }) => fromMs <= part.fromMs),
+        incident,
+      })),
     ),
   );
   const outages: OutagePart[][] = [];
@@ -138,9 +152,11 @@ function outageActivityOf(parts: readonly OutagePart[]): Activity[] {
   const name = `Service ${first.service.replace(/^default\//, '')}`;
   const [text, tone] = first.isDown ? (['is down', 'bad'] as const) : (['is degraded', 'warn'] as const);
   const start = { atMs: first.fromMs, name, text, tone, incident: first.incident };
-  if (last.toMs === undefined) return [start];
+  if (last.toMs === undefined || last.isUnconfirmed) return [start];
+  const degradedMs = degraded.reduce((sum, { fromMs, toMs = fromMs }) => sum + toMs - fromMs, 0);
+  const isOnlyDown = first.isDown && degradedMs < degradedMsMin;
   const downText = down.length === 0 ? '' : `${outageText(down)} down, `;
-  const length = degraded.length === 0 ? outageText(down) : `${downText}${outageText(degraded)} degraded`;
+  const length = isOnlyDown ? outageText(down) : `${downText}${outageText(degraded)} degraded`;
   return [
     start,
     { atMs: last.toMs, name, text: `is back after ${length}`, tone: 'good', incident: last.incident },

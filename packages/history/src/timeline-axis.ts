@@ -125,6 +125,9 @@ function barLabel(text: string): Markup {
 const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
   rangeStyle(scale.positionOf(fromMs), toMs === undefined ? 1 : scale.positionOf(toMs));
 
+const toSegments = (intervals: readonly OutageInterval[], label: string, tone: string): BandSegment[] =>
+  intervals.map((interval) => ({ interval, label, tone }));
+
 /**
  * Draws a band for the API's writes, its reads, and each affected Service. Outages of other incidents are
  * grey.
@@ -132,8 +135,6 @@ const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
 function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect.isUnknown) return [];
   const tooltip = impactText(effect);
-  const toSegments = (intervals: readonly OutageInterval[], label: string, tone: string) =>
-    intervals.map((interval) => ({ interval, label, tone }));
   const renderLayeredBand = (name: string, title: string, ...layers: BandSegment[][]) =>
     renderBand({ name, title }, layers.flat(), scale);
   const unmeasuredSegments = toSegments(effect.unmeasured, 'unknown', 'unknown');
@@ -143,14 +144,13 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
     overlapping.flatMap(({ id, effect: other }) =>
       toSegments(outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
     );
-  const { timelines } = effect;
   const intervalsInState = (state: StateInterval['state']) => (name: string) =>
-    timelines
+    effect.timelines
       .flatMap(({ target, intervals }) => (target === name ? intervals : []))
       .filter((interval) => interval.state === state && isVisible(interval));
   const unobservedIntervals = intervalsInState('not-observed');
   const drawnTargets = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
-  const otherDownTargets = [...new Set(timelines.map(({ target }) => target))].filter(
+  const otherDownTargets = [...new Set(effect.timelines.map(({ target }) => target))].filter(
     (target) => !drawnTargets.includes(target) && intervalsInState('down')(target).length > 0,
   );
   const partialOutages = effect.servers.flatMap((stall) =>
@@ -159,18 +159,24 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
   const failedRequests = intervalsInState('down')('api').filter(({ evidence }) =>
     evidence.includes('requests'),
   );
-  // The counts and the slow requests do not tell reads from writes.
+  // The counts and the slow requests do not tell reads from writes, so they have a band of their own.
   const degradedSegments = [
     ...toSegments(effect.slow ?? [], 'slow', 'partly'),
     ...toSegments(failedRequests, 'errors', 'partly').map((segment) => ({ ...segment, hidesLength: true })),
   ];
+  const requestBand = renderLayeredBand(
+    'All API requests',
+    tooltip,
+    unmeasuredSegments,
+    degradedSegments,
+    toSegments(effect.noWrites, 'writes stalled', 'partly'),
+  );
   return [
     renderLayeredBand(
       'Writes to the API',
       tooltip,
       unmeasuredSegments,
       otherOutages(({ noWrites }) => noWrites),
-      degradedSegments,
       partialOutages,
       toSegments(effect.noWrites, 'stalled', 'out'),
     ),
@@ -179,9 +185,9 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
       tooltip,
       unmeasuredSegments,
       otherOutages(({ noReads }) => noReads),
-      degradedSegments,
       toSegments(effect.noReads, 'stalled', 'out'),
     ),
+    ...(degradedSegments.length > 0 ? [requestBand] : []),
     ...otherDownTargets.map((target) =>
       renderLayeredBand(
         target.replace('service/', 'Service '),

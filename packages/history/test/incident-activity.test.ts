@@ -79,3 +79,18 @@ t.test('a Service is down while its outage is open', async (t) => {
   t.strictSame(downServicesOf([withOutage([period(0, 5)], [period(5)])]), []);
   t.strictSame(downServicesOf([{ ...withOutage([period(0)]), isStale: true }]), []);
 });
+
+t.test('nothing is called over while the incident still doubts it', async (t) => {
+  const ongoing = { ...withOutage([period(0, 180)]), state: 'ongoing', repairedMs: startMs + 180 } as const;
+  t.strictSame(linesOf(ongoing), ['0 Incident 7: node-1 ended', '0 Service web is down']);
+  const services = ongoing.effect.services.map((impact) => ({ ...impact, isRecoveryObserved: true }));
+  t.equal(
+    linesOf({ ...ongoing, effect: { ...ongoing.effect, services } }).at(-1),
+    '180 Service web is back after 180 ms',
+  );
+});
+
+t.test('an instant of degradation at the edge of an outage is left out', async (t) => {
+  const lines = linesOf(withOutage([period(1, 5_001)], [period(0, 1)]));
+  t.equal(lines.at(-1), '5001 Service web is back after 5.0 s');
+});

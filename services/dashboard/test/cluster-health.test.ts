@@ -158,3 +158,14 @@ t.test('a failure is named until an incident is open', async (t) => {
   t.strictSame(unreportedFailures(states, [incidentWith({}, { state: 'resolved' })]), ['dns-0']);
   t.strictSame(unreportedFailures(states, [incidentWith({})]), []);
 });
+
+t.test('a stall that a later incident continues is named after that incident', async (t) => {
+  const stallOf = (id: number, interval: ReturnType<typeof ago>) =>
+    incidentWith({ servers: [{ server: 'apiserver-1', ...interval }] }, { id });
+  const incidents = [stallOf(3, ago(5, 1.6)), stallOf(4, ago(1.6)), incidentWith({}, { id: 5 })];
+  const freshness = { asOfMs: nowMs, ageMs: 0, incomplete: [] };
+  t.match(
+    clusterHealthOf(statesWith(), true, { incidents, freshness }).text,
+    'stalled for 5.0 s of the last 10 s (incident 4)',
+  );
+});

@@ -421,3 +421,17 @@ t.test('an endpoint that was replaced does not explain a later outage', async (t
     2,
   );
 });
+
+t.test('an incident has not recovered in a gap between recurring stalls', async (t) => {
+  const injection = faultSteps({ targets: ['etcd-raft-0'] }).slice(0, 1);
+  const reportAt = (second: number, ...stalls: StepRecord[][]) => {
+    const { state, recoveredMs } = firstReport([...injection, ...stalls.flat()], [], {
+      nowMs: atSecond(second),
+    });
+    return [state, recoveredMs];
+  };
+  const stalls = [apiStall(0, 1.5), apiStall(2.5, 3), apiStall(4, 5)];
+  t.strictSame(reportAt(3, apiStall(0, 1.5)), ['ongoing', undefined]);
+  t.strictSame(reportAt(9, ...stalls), ['ongoing', undefined]);
+  t.strictSame(reportAt(16, ...stalls), ['recovered', atSecond(5)]);
+});

@@ -43,14 +43,26 @@ export function findClientTroubles(
   const open = incidents
     .filter(({ state, isStale }) => (state === 'ongoing' || state === 'recovered') && !isStale)
     .filter((incident) => !isOverloadEpisode(incident));
-  const apiTroubles = open.flatMap(
-    (incident) =>
-      slownessOf(incident, freshness) ?? stallOf(incident, servers, freshness) ?? errorsOf(incident) ?? [],
-  );
+  const apiTroubles = open
+    .map(withEarlierStalls)
+    .flatMap(
+      (incident) =>
+        slownessOf(incident, freshness) ?? stallOf(incident, servers, freshness) ?? errorsOf(incident) ?? [],
+    );
   return [
     ...apiTroubles.slice(-1),
     ...open.flatMap((incident) => serviceTroubleOf(incident, freshness) ?? throttlingOf(incident) ?? []),
   ];
+}
+
+/** Clients meet the stalls of all incidents, so an incident that stalls continues those before it. */
+function withEarlierStalls(incident: IncidentSummary, _: number, open: IncidentSummary[]): IncidentSummary {
+  const { effect } = incident;
+  const latestMs = Math.max(...[...effect.noWrites, ...effect.servers].map(({ fromMs }) => fromMs));
+  const hasBegun = ({ fromMs }: Interval) => fromMs <= latestMs;
+  const noWrites = open.flatMap((other) => other.effect.noWrites).filter(hasBegun);
+  const servers = open.flatMap((other) => other.effect.servers).filter(hasBegun);
+  return { ...incident, effect: { ...effect, noWrites, servers } };
 }
 
 /** Returns how long writes have stalled within the window, or 0 if that is too little to count. */

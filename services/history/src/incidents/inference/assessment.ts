@@ -146,10 +146,9 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
  * Returns when the incident's outages ended, or undefined if it caused none. Only the first API stall counts,
  * except in a CPU shortage, which causes repeated stalls.
  */
-function outageEndMs(
-  { graph, api, services, failedChecks, proxyOutages, totalFailures }: Impact,
-  model: ClusterModel,
-): number | undefined {
+function outageEndMs(impact: Impact, model: ClusterModel): number | undefined {
+  const { graph, api, services, failedChecks, proxyOutages, totalFailures } = impact;
+  if (mayStallAgain(impact, model)) return forever;
   const stalls = mergeSpans(api.writes, 2 * simultaneousMs)
     .slice(0, graph.has('machine.overloaded') ? undefined : 1)
     // A later incident may have taken over the outage.
@@ -167,6 +166,16 @@ function outageEndMs(
     isOnServicePath(componentKind, model),
   );
   return Math.max(graph.startMs, ...[...outages, ...networkPathFailures].map(({ toMs }) => toMs));
+}
+
+/** One success ends a stall. While its cause persists, that may only be the gap before the next one. */
+function mayStallAgain({ api, progress }: Impact, { evidence }: ClusterModel): boolean {
+  const last = api.writes.at(-1);
+  if (last === undefined || progress.open.length === 0) return false;
+  const hasRecurred = api.writes.length > 1;
+  const isFaultActive = progress.open.some(({ type }) => type === 'faultActive');
+  const quietMs = hasRecurred && isFaultActive ? detectionMs : timingErrorMs;
+  return (hasRecurred || isFaultActive) && evidence.nowMs < last.toMs + quietMs;
 }
 
 function servicesDownIn(period: Span, services: readonly ServiceImpact[]): string[] {

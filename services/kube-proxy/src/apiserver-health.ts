@@ -11,6 +11,8 @@ import type { DesiredListener } from './rules/rules.js';
 const responseMsMax = 2_000;
 /** As long as kubectl waits for a handshake. A resumed apiserver responds to the open check immediately. */
 const checkTimeoutMs = 10_000;
+/** The pause after a check that could not connect. */
+const recheckMs = 250;
 
 interface ApiserverHealthOptions {
   readonly timers: Timers;
@@ -83,9 +85,10 @@ export class ApiserverHealth implements BackendHealth {
     }
     return (hasResponse) => {
       endWait(hasResponse);
-      if (hasResponse) this.#clear(backend);
-      // The attempt to connect has timed out.
-      else if (firstBytes === undefined && !this.#suspects.has(keyOf(backend))) this.#check(backend);
+      // Without `firstBytes`, the attempt to connect has failed.
+      if (firstBytes === undefined) {
+        if (!this.#suspects.get(keyOf(backend))?.isUnresponsive) this.#check(backend);
+      } else if (hasResponse) this.#clear(backend);
     };
   }
 
@@ -98,9 +101,10 @@ export class ApiserverHealth implements BackendHealth {
     this.#suspects.delete(keyOf(backend));
   }
 
-  /** The checks also end if they cannot connect, because the monitor notices such an apiserver. */
+  /** Checks that cannot connect are repeated until the monitor has noticed the loss, which takes seconds. */
   #check(backend: Backend): void {
-    const { connect, meter, timers } = this.#options;
+    const { connect, meter, timers, monitor } = this.#options;
+    this.#clear(backend);
     // The meter times the checks too. Otherwise, a stall would seem to end with its last client.
     let endWait: ((hasResponse: boolean) => void) | undefined;
     const onResponse = (): void => {
@@ -108,17 +112,21 @@ export class ApiserverHealth implements BackendHealth {
       this.#clear(backend);
     };
     const stream = connect(backend, (isConnected) => {
-      if (!isConnected) return this.#clear(backend);
+      if (!isConnected) {
+        timeout.cancel();
+        timeout = timers.setTimeout(repeat, recheckMs);
+        return;
+      }
       endWait = meter.begin(backend.name);
       stream.start({ onData: onResponse, onEnd: onResponse, onError: onResponse });
       stream.end();
     });
-    const timeout = timers.setTimeout(() => {
-      this.#clear(backend);
-      if (endWait === undefined) return;
-      endWait(false);
-      this.#check(backend);
-    }, checkTimeoutMs);
+    const repeat = (): void => {
+      endWait?.(false);
+      if (endWait !== undefined || monitor.connected([backend]).length > 0) this.#check(backend);
+      else this.#clear(backend);
+    };
+    let timeout = timers.setTimeout(repeat, checkTimeoutMs);
     const cancel = (): void => {
       timeout.cancel();
       stream.close();

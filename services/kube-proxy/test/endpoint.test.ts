@@ -1,6 +1,6 @@
 // Tests the API endpoint, the TCP load balancer in front of the apiservers.
 
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -184,6 +184,43 @@ t.test('an apiserver whose health connection has closed gets no clients, unless 
     return health.withHealthyBackends(listener).backends.map(({ port }) => port);
   };
   t.strictSame([chosenPorts(1, 2), chosenPorts(2), chosenPorts()], [[1, 2], [2], [1, 2]]);
+});
+
+t.test('an apiserver that cannot be dialed gets no clients, although the monitor is connected', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('endpoint-0');
+  const { log, tracer } = silentTelemetry(world, 'endpoint', 'endpoint-0');
+  const closed = await startBackend('');
+  closed.close();
+  const lost = { ...closed.address, name: 'apiserver-1' };
+  const other = { host, port: 2, name: 'apiserver-2' };
+  const listener = { key: 'api', host, port: 3, service: 'apiserver', affinityMs: undefined };
+  const dials = new EventEmitter();
+  let isConnected = true;
+  const health = new ApiserverHealth({
+    timers: world.timers,
+    log,
+    connect: (to, onResult) =>
+      connectStream(to, (result) => {
+        onResult(result);
+        dials.emit('done');
+      }),
+    meter: new HandshakeMeter(world.timers, tracer),
+    monitor: {
+      serving: (all) => all,
+      connected: (all) => (isConnected ? all : []),
+      whenConnected: (callback) => callback(),
+    },
+  });
+  const chosen = () => health.withHealthyBackends({ ...listener, backends: [lost, other] }).backends;
+  health.beginResponseWait(lost)?.(true);
+  t.strictSame(chosen(), [other]);
+  await once(dials, 'done');
+  await Promise.all([once(dials, 'done'), simulation.run({ untilMs: 300 })]);
+  t.strictSame(chosen(), [other], 'also after a check has failed');
+  isConnected = false;
+  await simulation.run({ untilMs: 1_000 });
+  t.strictSame(chosen(), [lost, other], 'then the monitor decides');
 });
 
 /** A connection waits from one second to another, and then gets a response, or its client leaves. */

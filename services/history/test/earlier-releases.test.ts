@@ -99,7 +99,12 @@ for (const release of ['4bd68e00', '2e51b1652', '90b82c918'])
         const [text, oldText] = [impactText(incident.effect), old.effect?.noticed].map((impact) =>
           impact?.replace(/ (No Service traffic|A successful connection) [^.]*\./, ''),
         );
-        t.equal(text, oldText ?? 'The impact was not measured.');
+        // In this release's recording, kube-proxy-1 waited for a CPU, so its counts prove no success.
+        const expected =
+          release === '90b82c918'
+            ? oldText?.replace('connections succeeded', 'the impact on clients is unknown')
+            : oldText;
+        t.equal(text, expected ?? 'The impact was not measured.');
         t.strictSame(incident.effect.noWrites, old.effect?.noWrites ?? []);
       }
       for (const { method, request, response } of results) {

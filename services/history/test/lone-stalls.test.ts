@@ -47,3 +47,11 @@ t.test('a busy machine explains a stall only if it is brief', async (t) => {
 t.test('a short stall opens no incident, even if a client has moved', async (t) => {
   t.strictSame(incidentReports([...stallUntil(104), ...moveOf('node-1', 103.5)]), []);
 });
+
+t.test('a stall that is dated to just before a fault belongs to it', async (t) => {
+  for (const second of [99.987, 99.5])
+    t.strictSame(
+      incidentReports([...apiStall(second, 117, ['apiserver-1']), fault]).map(({ subjects }) => subjects),
+      [['fault/f1']],
+    );
+});

@@ -19,7 +19,7 @@ import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } fr
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
 import { recordedCausesOf } from './recorded-causes.js';
 import { findSimultaneousIncident, isPartOfShutdown, isPartOfStartup } from './roots.js';
-import { findLaterNodeFailure, isElection, type RuleContext, rules } from './rules.js';
+import { findLaterCause, isElection, type RuleContext, rules } from './rules.js';
 import { findLoneStallEvents, findUnexplainedStalls } from './stall-events.js';
 import { Suspects } from './suspects.js';
 
@@ -78,7 +78,7 @@ class Grouping {
       const links = this.#recordedLinks.get(event) ?? [];
       return this.#hasContextCause(links)
         ? links
-        : [...findLaterNodeFailure(event, this.#model, this.#suspects), ...links];
+        : [...findLaterCause(event, this.#model, this.#suspects), ...links];
     };
     for (const [event, links] of sortCausally([...this.#recordedLinks.keys()], linksOf)) {
       for (const graph of this.#openGraphs)

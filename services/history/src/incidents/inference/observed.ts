@@ -23,6 +23,8 @@ export interface ObservedService extends Pick<MeasuredService, 'service' | 'port
   /** The nodes of its ready endpoints, as far as they are known. */
   readonly nodes: readonly string[];
   readonly hasTraffic: boolean;
+  /** A proxy waited long for a CPU, so clients may have timed out uncounted. */
+  readonly wasQueued: boolean;
   /** A test client got responses from the start of the incident to its end. */
   readonly isClientServed: boolean;
   /** The outages that overlap the incident, in their full length. */
@@ -61,6 +63,7 @@ function clipServiceMeasurements(measuredService: MeasuredService, period: Span)
     isClientServed: clientServed.some(
       ({ fromMs, toMs }) => fromMs <= period.fromMs + simultaneousMs && toMs >= period.toMs - sampleGapMs,
     ),
+    wasQueued: measuredService.queued.some((span) => overlap(span, period)),
     hasTraffic: samples.some((sample) => overlap(sample, period)),
     outages,
     extent: extentOf(outages, measuredService),

@@ -102,7 +102,7 @@ function findSameFailure(event: Event, { findOpeningEvent }: RuleContext) {
   return findOpeningEvent(['down', name], ['unresponsive', name], ['paused', name]);
 }
 
-function findActiveFault(event: Event, { model }: RuleContext) {
+function findActiveFault(event: Event, { model }: Pick<RuleContext, 'model'>, leadMs = clockErrorMs) {
   const isOnNode =
     isExit(event) ||
     isAbout(event, 'container') ||
@@ -112,7 +112,7 @@ function findActiveFault(event: Event, { model }: RuleContext) {
   return model.actions.findLast(
     ({ onset, targets, ...period }) =>
       is(onset, 'fault.injected') &&
-      covers(widenSpan(period, clockErrorMs, timingErrorMs), event.timeMs) &&
+      covers(widenSpan(period, leadMs, timingErrorMs), event.timeMs) &&
       (onset.pods?.includes(event.name) ||
         ((onset.includesPods || !isOnNode) && targets.includes(component))),
   )?.onset;
@@ -144,12 +144,14 @@ function findTrafficDisturbance({ kind, timeMs }: Event, { hasContextCause, grap
   )?.root;
 }
 
-/** Connections fail before the failure of their node is detected. */
-export function findLaterNodeFailure(
-  event: Event,
-  { failures, briefPauses }: ClusterModel,
-  { index }: Suspects,
-): Link[] {
+/**
+ * Connections fail before the failure of their node is detected. A stall is dated by its first request, which
+ * may have been in flight when a fault was injected.
+ */
+export function findLaterCause(event: Event, model: ClusterModel, { index }: Suspects): Link[] {
+  const { failures, briefPauses } = model;
+  const fault = isLoneStall(event) && findActiveFault(event, { model }, reactionMs);
+  if (fault && fault.timeMs >= event.timeMs) return [{ cause: fault, rule: 'active-fault' }];
   if (!is(event, 'app.failing')) return [];
   const detectionWindow = { fromMs: event.timeMs, toMs: event.timeMs + reactionMs };
   const cause = failures.find(

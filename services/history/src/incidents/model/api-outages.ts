@@ -3,7 +3,7 @@ import type { Evidence } from './evidence.js';
 import { type Disturbance, downtimeOf, type Failure } from './failures.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
 import { isComponentKind, nameOf, servesApi } from './names.js';
-import { failedPeriod } from './samples.js';
+import { failedPeriod, hasSuccessWithin } from './samples.js';
 import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
 import { lateReportMs, reactionMs, sampleGapMs } from './tolerances.js';
 
@@ -82,13 +82,15 @@ export function apiOutagesIn(
   const endpointOutages = collectPerMembership(membershipsOf('endpoint', events, components), (names) =>
     intersectSpans(names.map((name) => downtimesOf(failuresOf(name)))),
   );
-  const refusedSpans = subtractSpans(
-    mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
-    mergeSpans(
-      apiConnections.filter(({ failed }) => failed === 0),
-      sampleGapMs,
-    ),
+  // While other connections succeed, failed ones are errors of single requests, and no outage.
+  const failing = apiConnections.filter(({ failed }) => failed > 0);
+  const refusals = mergeSpans(failing.map(failedPeriod), sampleGapMs).filter((run) =>
+    failing.some(({ succeeded, fromMs }) => succeeded === 0 && covers(run, fromMs)),
   );
+  const served = apiConnections.filter(
+    (sample) => sample.failed === 0 || refusals.some((run) => hasSuccessWithin(run, sample)),
+  );
+  const refusedSpans = subtractSpans(refusals, mergeSpans(served, sampleGapMs));
   const findOutages = (...operations: readonly ('writes' | 'reads' | 'handshakes')[]) => {
     const outagesOf = (each: (typeof servers)[number]) => [
       ...operations.flatMap((name) => each[name]),

@@ -1,4 +1,5 @@
 import { type Event, is, isAbout, isExit, isPauseCommand } from './events.js';
+import { isComponentKind } from './names.js';
 import { forever, type Span } from './spans.js';
 
 /** The period of a failure, fault, command or CPU shortage. `onset` is the event that started it. */
@@ -92,9 +93,10 @@ export const actsOnRequests = ({ targets, onset }: Action): boolean =>
 
 /**
  * Returns the part of a failure in which the component served no requests, if any. A component that stops
- * gracefully serves until its process exits.
+ * gracefully serves until its process exits, except for a proxy, which closes its ports at once.
  */
-export function downtimeOf({ sightings, toMs }: Failure): Disturbance[] {
+export function downtimeOf({ component, sightings, fromMs, toMs }: Failure): Disturbance[] {
   const onset = sightings.find((event) => !is(event, 'component.stopping', 'component.failed'));
-  return onset === undefined ? [] : [{ onset, fromMs: onset.timeMs, toMs }];
+  const closesAtOnce = isComponentKind(component, 'load-balancer', 'endpoint', 'kube-proxy');
+  return onset === undefined ? [] : [{ onset, fromMs: closesAtOnce ? fromMs : onset.timeMs, toMs }];
 }

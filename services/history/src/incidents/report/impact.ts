@@ -5,10 +5,11 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import type { Condition } from '../model/conditions.js';
 import { type Event, is, mayBeDatedLate, roleOf } from '../model/events.js';
+import type { Disturbance } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { isInDockerRecord } from '../model/periods/starvation.js';
-import { intersectSpans, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
+import { intersectSpans, mergeSpans, overlap, type Span, totalDurationMs } from '../model/spans.js';
 import { reactionMs } from '../model/tolerances.js';
 import { apiCaveats, describeApiImpact, slownessLines } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
@@ -109,8 +110,10 @@ const noReplacementLine: ImpactLine = {
   text: 'No pod could be replaced',
 };
 
-/** A paused proxy resumes with a queue of connections, behind which new ones wait. */
-const hasBacklog = ({ onset }: Span & { onset?: Event }): boolean => onset?.untilMs !== undefined;
+/** After a pause or on a busy machine, a proxy returns to a queue, behind which new connections wait. */
+export const hasBacklog = ({ onset, ...downtime }: Disturbance, { cpuShortages }: ClusterModel): boolean =>
+  isComponentKind(onset.name, 'load-balancer', 'kube-proxy') &&
+  (onset.untilMs !== undefined || cpuShortages.some((shortage) => overlap(shortage, downtime)));
 
 function throttlingLines({ throttling }: Assessment, nowMs: number): ImpactLine[] {
   if (throttling === undefined) return [];
@@ -167,9 +170,10 @@ function componentOutageLines(assessment: Assessment, model: ClusterModel): Impa
           intersectSpans([down, spans]).length > 0 &&
           Math.abs(totalDurationMs(down, nowMs) - totalDurationMs(spans, nowMs)) < reactionMs,
       );
+    const isEndUnknown = spans.some((span) => hasBacklog(span, model));
     return isMeasured
       ? { ...line, text: `${line.text} during that outage` }
-      : withDuration(line, spans, nowMs, isOnPath && spans.some(hasBacklog));
+      : withDuration(line, spans, nowMs, isEndUnknown);
   });
   const nodeLines = [...Multimap.of(proxyOutages.filter(isNotable), ({ node }) => [node])].map(
     ([node, spans]) => {

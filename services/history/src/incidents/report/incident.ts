@@ -12,7 +12,7 @@ import { detectionMs, reactionMs, simultaneousMs } from '../model/tolerances.js'
 import { type ApiErrorSource, apiErrorText, countApiErrors } from './api-errors.js';
 import { notableServerStalls, unknownApiImpact } from './api-line.js';
 import { headlineOf } from './headline.js';
-import { describeImpact } from './impact.js';
+import { describeImpact, hasBacklog } from './impact.js';
 import { notesOf } from './notes.js';
 import { openProblemsOf } from './open-problems.js';
 import { remediesOf } from './remedies.js';
@@ -104,7 +104,7 @@ const outageIntervalOf = (span: BoundedSpan): OutageInterval => ({
 });
 
 /** Returns the periods in which the incident's components did not serve. */
-function downtimesOf({ graph, throttling }: Assessment, { failures }: ClusterModel): Report['downtimes'] {
+function downtimesOf({ graph, throttling }: Assessment, model: ClusterModel): Report['downtimes'] {
   if (throttling !== undefined)
     return throttling.components.map((component) => ({
       component,
@@ -113,13 +113,16 @@ function downtimesOf({ graph, throttling }: Assessment, { failures }: ClusterMod
     }));
   // Without Docker's record, a silence is dated by a ping, which can be over a second late.
   const isEstimate = ({ timeMs, earliestMs }: Event) => timeMs - earliestMs > 2 * simultaneousMs;
-  return failures
+  return model.failures
     .flatMap(downtimeOf)
     .filter(({ onset }) => graph.events(onset.kind).includes(onset))
     .slice(0, intervalsMax)
-    .map(({ onset, ...span }) => ({
-      component: onset.name,
-      ...outageIntervalOf({ ...span, isLowerBound: isEstimate(onset) || undefined }),
+    .map((span) => ({
+      component: span.onset.name,
+      ...outageIntervalOf({
+        ...span,
+        isLowerBound: isEstimate(span.onset) || hasBacklog(span, model) || undefined,
+      }),
     }));
 }
 

@@ -231,7 +231,7 @@ function riskText(
 }
 
 function isKnownUp(
-  { service, ports, isClientServed }: ObservedService,
+  { service, ports, isClientServed, wasQueued }: ObservedService,
   { graph, observed, failedChecks, throttling }: Assessment,
   nowMs: number,
 ): boolean {
@@ -239,9 +239,9 @@ function isKnownUp(
     spansWithState(port, 'up').length > 0 &&
     spansWithState(port, 'not-observed').every((span) => totalDurationMs([span], nowMs) <= sampleGapMs);
   // A client sees the failures that a failed or throttled proxy or node cannot report.
+  const isProxySlow = wasQueued || throttling?.components.some(carriesTraffic);
   const hasBlindSpot =
-    !isClientServed &&
-    (observed.blindSpots.some(({ hides }) => hides !== 'api') || throttling?.components.some(carriesTraffic));
+    !isClientServed && (isProxySlow || observed.blindSpots.some(({ hides }) => hides !== 'api'));
   const isReported = graph.eventsAbout(service).some((event) => isAbout(event, 'app'));
   // A scenario sees failures that are not measured here, such as HTTP errors.
   return !hasBlindSpot && !isReported && failedChecks.length === 0 && ports.every(isUp);

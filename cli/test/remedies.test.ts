@@ -158,6 +158,16 @@ t.test('a busy node does not mask a lost quorum, and a busy etcd member counts a
   t.match(healthFor({ 'etcd-raft-0': {}, 'etcd-raft-1': busyStatus }).text, 'etcd-raft-1 may only be busy');
 });
 
+t.test('overload does not hide a lost quorum that the remaining member has noticed', async (t) => {
+  const busy = { state: 'unresponsive', mayBeBusy: true } as const;
+  const candidate = { state: 'starting', role: 'preCandidate' } as const;
+  const components = makeStatuses({ 'etcd-raft-0': busy, 'etcd-raft-1': candidate, 'etcd-raft-2': busy });
+  t.match(assessHealth({ ready: false, components }, false), {
+    health: 'noMajority',
+    text: /^is not serving: etcd has no quorum .*has 1\); .*etcd-raft-0, etcd-raft-2 may only be busy$/,
+  });
+});
+
 t.test('a member that waits to join has lost its data, unless it is being added', async (t) => {
   const waitingToJoin = { state: 'starting', waitsToJoin: true } as const;
   t.match(
@@ -176,7 +186,7 @@ t.test('a stalled etcd follower degrades the cluster, and a stalled leader stops
     );
   t.strictSame(healthWith('follower'), {
     health: 'degraded',
-    text: 'is degraded but serving; not ready: etcd-raft-1',
+    text: 'is degraded, but the API responds; not ready: etcd-raft-1',
   });
   t.has(healthWith('leader'), {
     health: 'notServing',

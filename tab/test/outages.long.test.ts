@@ -151,7 +151,7 @@ t.test('`kubelab status` shows Services without endpoints, and whether the API s
   t.match(await sh('kubelab stop dns-0 nothing'), /has no nothing/);
   t.match(
     await sh('kubelab stop dns-1 active scheduler; kubelab status'),
-    /degraded but serving; not ready: [\w-]+, [\w-]+\n/,
+    /degraded, but the API responds; not ready: [\w-]+, [\w-]+[;\n]/,
   );
   t.match(
     await sh('kubelab stop etcd-raft-0 etcd-raft-1; kubelab status'),

@@ -172,7 +172,7 @@ t.test('traces are named after their requests, and can be searched', async (t) =
 
 t.test('`kubelab status` does not mistake a slow API for an outage', async (t) => {
   await sh('kubelab stop dns-0; kubelab chaos inject link apiserver etcd-raft --delay 450ms');
-  t.match(await sh('kubelab status'), 'is degraded but serving');
+  t.match(await sh('kubelab status'), 'is degraded, but the API responds');
   await sh('kubelab chaos heal; sleep 1');
 });
 

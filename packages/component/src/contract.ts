@@ -43,6 +43,8 @@ export interface RunningComponent {
   hostConditions?(): readonly HostCondition[];
   /** Whether the process has recently had to wait for a CPU. */
   isShortOfCpu?(): boolean;
+  /** Whether its container's CPU limit throttles the process. */
+  isThrottled?(): boolean;
   /** The mode in which Services are proxied. Only kube-proxy sets this field. */
   readonly proxyMode?: string | undefined;
   /** An external program that does the component's work, as a child of this process. */

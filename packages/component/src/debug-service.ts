@@ -44,7 +44,10 @@ export interface DebugOptions {
   readonly isStrict?: boolean | undefined;
   /** Returns the running component, or undefined while it is starting. */
   readonly running: () =>
-    | Pick<RunningComponent, 'role' | 'ready' | 'program' | 'proxyMode' | 'hostConditions' | 'isShortOfCpu'>
+    | Pick<
+        RunningComponent,
+        'role' | 'ready' | 'program' | 'proxyMode' | 'hostConditions' | 'isShortOfCpu' | 'isThrottled'
+      >
     | undefined;
   /** Adds the host's conditions to the component's own. */
   readonly examineHost?: (ownConditions: readonly HostCondition[]) => Promise<readonly HostCondition[]>;
@@ -131,6 +134,7 @@ function statusHandler(options: DebugOptions): HandlerOf<typeof debugMethods.sta
       memoryBytes: memoryBytes + (component?.program?.memoryBytes() ?? 0),
       ...(conditions.length > 0 && { conditions }),
       ...(component?.isShortOfCpu?.() && { isShortOfCpu: true }),
+      ...(component?.isThrottled?.() && { isThrottled: true }),
       ...(options.isStrict && { strict: true }),
       ...(component?.proxyMode && { proxyMode: component.proxyMode }),
       ...(component?.program && {

@@ -53,6 +53,7 @@ export async function withLifecycleSteps(
   return {
     ...component,
     isShortOfCpu: stallWatch.isShortOfCpu,
+    isThrottled: stallWatch.isThrottled,
     stop: async () => {
       readinessTimer?.cancel();
       stallWatch.cancel();

@@ -23,6 +23,8 @@ export interface DebugStatus {
   readonly conditions?: readonly HostCondition[];
   /** Set while the component has to wait for a CPU. */
   readonly isShortOfCpu?: boolean;
+  /** Set while its container's CPU limit throttles the component. */
+  readonly isThrottled?: boolean;
   readonly strict?: boolean;
   readonly proxyMode?: string;
   /** A program that runs in the component's place, and its last output once it has exited. */

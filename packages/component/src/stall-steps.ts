@@ -29,6 +29,8 @@ export type CpuTimesReader = () => {
 export interface StallWatch {
   /** Whether the process has recently had to wait for a CPU of the machine, and has not been paused since. */
   isShortOfCpu(): boolean;
+  /** Whether a CPU limit has recently throttled the process, and still applies. */
+  isThrottled(): boolean;
   cancel(): void;
 }
 
@@ -49,6 +51,7 @@ export function watchProcessStalls(
   let previousSample = takeSample();
   let shortageReportedAtMs = Number.NEGATIVE_INFINITY;
   let reportedLimit: number | undefined;
+  let throttling: { readonly atMs: number; readonly cpuLimit: number } | undefined;
   let timer: Timer;
   const tick = () => {
     const sample = takeSample();
@@ -57,6 +60,7 @@ export function watchProcessStalls(
     // If the limit has changed meanwhile, the lower one did the throttling.
     const limits = [sample, previousSample].flatMap((entry) => entry.cpuLimit ?? []);
     const cpuLimit = throttledMs > elapsedMs / 2 && limits.length > 0 ? Math.min(...limits) : undefined;
+    if (cpuLimit !== undefined) throttling = { atMs: sample.atMs, cpuLimit };
     // Depending on the kernel, the time in the run queue may not include throttling.
     const waitedMs = Math.max(
       sample.waitedMs - previousSample.waitedMs,
@@ -98,6 +102,10 @@ export function watchProcessStalls(
     isShortOfCpu: () =>
       reportedLimit === undefined &&
       clock.monotonicMs() - shortageReportedAtMs < 2 * shortageReportIntervalMs,
+    isThrottled: () =>
+      throttling !== undefined &&
+      clock.monotonicMs() - throttling.atMs < shortageReportIntervalMs &&
+      (readCpuTimes().cpuLimit ?? Number.POSITIVE_INFINITY) <= throttling.cpuLimit,
     cancel: () => timer.cancel(),
   };
 }

@@ -40,6 +40,8 @@ export interface ComponentStatus {
   readonly conditions?: readonly HostCondition[];
   /** Set if it is `unresponsive` while the machine is overloaded. */
   readonly mayBeBusy?: true;
+  /** Set while its container's CPU limit throttles the component. */
+  readonly isThrottled?: true;
   /** Set if the process runs with `--strict=true`. */
   readonly strict?: true;
   /** The mode of a running kube-proxy. */

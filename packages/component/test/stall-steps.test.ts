@@ -54,6 +54,20 @@ for (const [reason, cpuTimesAfterStall, expectedStepKinds] of cases)
     );
   });
 
+t.test('a process counts as throttled only while its CPU limit applies', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('dns-0');
+  const destination = { write: () => undefined };
+  const telemetry = createTelemetry({ component: 'dns', instance: 'dns-0', world, destination });
+  let cpuLimit: number | undefined = 0.02;
+  const readCpuTimes = () => ({ ranMs: 0, waitedMs: 0, throttledMs: simulation.nowMs, cpuLimit });
+  const watch = watchProcessStalls(world, telemetry, readCpuTimes);
+  await simulation.run({ untilMs: 3_000 });
+  t.ok(watch.isThrottled());
+  cpuLimit = undefined;
+  t.notOk(watch.isThrottled());
+});
+
 for (const [component, instance] of [
   ['kube-proxy', 'endpoint-0'],
   ['load-balancer', 'load-balancer-0'],

@@ -2,7 +2,7 @@ import { dateText, formatTimeSpan } from './incident-text.js';
 import type { Freshness } from './incidents.js';
 
 /** Data up to this age counts as current. */
-const freshAgeMaxMs = 3_000;
+export const freshAgeMaxMs = 3_000;
 
 /** Returns warnings for the user if a response of the history service (history-0) is stale or incomplete. */
 export function freshnessWarnings({ asOfMs, ageMs, incomplete }: Freshness): string[] {

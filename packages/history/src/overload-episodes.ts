@@ -8,6 +8,8 @@ import type { IncidentSummary } from './incidents.js';
 /** A shorter API stall only delays requests. From this length on, a stall is an incident by itself. */
 const stallMaxMs = 5_000;
 const listedMax = 5;
+/** If this many components hit the same CPU limit together, the limit applies to the whole cluster. */
+export const sharedLimitCount = 4;
 
 const lengthOf = ({ fromMs, toMs = Number.POSITIVE_INFINITY }: Interval) => toMs - fromMs;
 

@@ -20,6 +20,7 @@ function statesWith(changes: Record<string, Partial<PolledComponent>> = {}): Pol
     'apiserver-0': 'serving',
     'apiserver-1': 'serving',
     'dns-0': 'serving',
+    'history-0': 'serving',
   };
   return Object.entries(roles).map(([name, role]) => ({
     name,
@@ -56,7 +57,7 @@ t.test('a leader that cannot commit stalls the writes, even beside a busy compon
     'dns-0': { state: 'silent', ready: false, role: '', isShortOfCpu: true },
   });
   const verdict = clusterHealthOf(states, true, undefined);
-  t.equal(verdict.text, 'is not serving: writes are stalled at the etcd leader, etcd-raft-0');
+  t.match(verdict.text, /^is not serving: writes are stalled at the etcd leader, etcd-raft-0; .* busy$/);
   t.strictSame(clusterHealthOf(states, false, undefined), verdict, 'also after reads have begun to stall');
   const members = [{ name: 'etcd-raft-0', status: { role: 'leader', term: 3, leader: 'etcd-raft-0' } }];
   t.strictSame(
@@ -91,7 +92,6 @@ t.test('recent stalls degrade a cluster whose components are all ready', async (
     'an old stall': healthWith(incidentWith({ noWrites: [ago(60, 20)] })),
     'a resolved incident': healthWith(incidentWith(slowDisk, { state: 'resolved' })),
     'a busy machine': healthWith(incidentWith(slowDisk, { origin: 'overload' })),
-    'an old response': healthWith(incidentWith(slowDisk), 11_000),
   };
   for (const [name, { text }] of Object.entries(harmless)) t.equal(text, 'is ready', name);
 });
@@ -109,6 +109,8 @@ t.test('a Service that fails because of a fault degrades the cluster', async (t)
     text: 'is degraded: Service shop/db is down, some connections to Service default/web fail (incident 6)',
     incident: 6,
   });
+  const outage = incidentWith({ services }, { faultPeriods: [ago(6)] });
+  t.match(healthWith(outage, 4_000).text, /shop\/db was down, .* failed/, 'it may have ended since');
   const restart = { downtimes: [{ component: 'node-1', ...ago(20, 5) }] };
   t.equal(healthOf(restart).health, 'degraded', 'pods start again after their node');
   t.equal(healthOf({}).text, 'is ready', "an application's own failure");
@@ -123,12 +125,23 @@ t.test('a Service that fails because of a fault degrades the cluster', async (t)
   );
 });
 
+t.test('a cluster is not ready while evidence is missing', async (t) => {
+  const faultSince = (seconds: number) => incidentWith({}, { faultPeriods: [ago(seconds)] });
+  t.strictSame(healthWith(faultSince(3)), {
+    health: 'degraded',
+    text: 'may be degraded: the effect of incident 6 on clients is not measured yet',
+  });
+  t.equal(healthWith(faultSince(11)).text, 'is ready', 'a fault that has proved harmless');
+  t.match(healthWith(faultSince(11), 11_000).text, /^may be degraded: .* for the last 11/);
+  t.match(clusterHealthOf(statesWith(), true, undefined).text, /^may be degraded: .* did not respond/);
+  t.match(clusterHealthOf(statesWith(), false, undefined).text, /^is degraded: no apiserver completed/);
+});
+
 t.test('slow requests and a CPU limit degrade the cluster', async (t) => {
-  const downtimes = [{ component: 'load-balancer-0', isThrottled: true, ...ago(5) }] as const;
-  t.match(
-    healthWith(incidentWith({}, { downtimes })).text,
-    'is degraded: a CPU limit throttles load-balancer-0',
-  );
+  const throttled = statesWith({ 'apiserver-0': { isThrottled: true } });
+  t.match(clusterHealthOf(throttled, true, undefined).text, 'is degraded: a CPU limit throttles apiserver-0');
+  const downtimes = [{ component: 'apiserver-0', isThrottled: true, ...ago(15) }] as const;
+  t.equal(healthWith(incidentWith({}, { downtimes })).text, 'is ready', 'the limit has been removed');
   t.has(healthWith(incidentWith({ noWrites: [ago(12, 9), ago(5, 4.5)], slow: [ago(9, 5), ago(4.5)] })), {
     health: 'degraded',
     text: 'is degraded: API requests were stalled or slow for 10.0 s of the last 10 s (incident 6)',

@@ -39,7 +39,7 @@ export function statusFromResponse(
     lastError = null,
     conditions = [],
   } = response ?? {};
-  const { startTime, release, waitsToJoin, strict, proxyMode } = response ?? {};
+  const { startTime, release, waitsToJoin, strict, proxyMode, isThrottled } = response ?? {};
   const respondingState = ready ? 'running' : 'starting';
   return {
     name,
@@ -54,6 +54,7 @@ export function statusFromResponse(
     lastError,
     certificateExpired: null,
     ...(conditions.length > 0 && { conditions }),
+    ...(isThrottled === true && { isThrottled }),
     ...(strict === true && { strict }),
     ...(proxyMode !== undefined && { proxyMode }),
     ...(waitsToJoin === true && { waitsToJoin }),

@@ -29,16 +29,19 @@ export async function status(
   const hasHost = host.simulatedCluster === undefined;
   const missingFaultNotes: string[] = [];
   // `probeApi` returns the Services without endpoints, or undefined if the API does not respond.
-  const [reportedStatus, emptyServices, pathFailure, observedConditions, [faults, incidents]] =
+  const probes = Promise.all([
+    statusPromise,
+    probeApi(host, knownCluster, statusPromise),
+    hasHost ? probeKubectlPath(host, knownCluster, statusPromise) : undefined,
+    hasHost ? examineHost(host.world, dataDirectory, knownCluster.cluster) : [],
+  ]);
+  const [[reportedStatus, emptyServices, pathFailure, observedConditions], [faults, incidents]] =
     await Promise.all([
-      statusPromise,
-      probeApi(host, knownCluster, statusPromise),
-      hasHost ? probeKubectlPath(host, knownCluster, statusPromise) : undefined,
-      hasHost ? examineHost(host.world, dataDirectory, knownCluster.cluster) : [],
+      probes,
       withQueries(host.createWireContext('kubelab'), knownCluster, (queries) =>
         Promise.all([
           readActiveFaults(queries, knownCluster, missingFaultNotes),
-          readRecentIncidents(queries, knownCluster, host.world.clock.nowMs()),
+          readRecentIncidents(queries, knownCluster, host.world.clock, probes),
         ]),
       ),
     ]);

@@ -1,6 +1,7 @@
 // Reads from the open incidents whether the API or Services are failing their clients at present.
 
 import type { Interval } from '@kubelab/history/availability';
+import { freshAgeMaxMs } from '@kubelab/history/freshness';
 import { formatTimeSpan } from '@kubelab/history/incident-text';
 import type { Freshness, IncidentList, IncidentSummary } from '@kubelab/history/incidents';
 import { gatewayOutageOf, serviceOutagesOf } from '@kubelab/history/open-outages';
@@ -40,9 +41,7 @@ export function findClientTroubles(
   servers: readonly string[],
 ): ClientTrouble[] {
   if (freshness.ageMs > windowMs) return [];
-  const open = incidents
-    .filter(({ state, isStale }) => (state === 'ongoing' || state === 'recovered') && !isStale)
-    .filter((incident) => !isOverloadEpisode(incident));
+  const open = incidents.filter(isOpenFailure);
   const apiTroubles = open
     .map(withEarlierStalls)
     .flatMap(
@@ -51,7 +50,7 @@ export function findClientTroubles(
     );
   return [
     ...apiTroubles.slice(-1),
-    ...open.flatMap((incident) => serviceTroubleOf(incident, freshness) ?? throttlingOf(incident) ?? []),
+    ...open.flatMap((incident) => serviceTroubleOf(incident, freshness) ?? []),
   ];
 }
 
@@ -64,6 +63,28 @@ function withEarlierStalls(incident: IncidentSummary, _: number, open: IncidentS
   const servers = open.flatMap((other) => other.effect.servers).filter(hasBegun);
   return { ...incident, effect: { ...effect, noWrites, servers } };
 }
+
+/**
+ * Returns why the lack of a trouble does not prove that clients are served, or undefined if it does. A
+ * failure shows only after a client has timed out and a proxy has reported that, which can take a window.
+ */
+export function findEvidenceGap(list: IncidentList | undefined): string | undefined {
+  if (list === undefined) return 'the effect on clients is unknown, because history-0 did not respond';
+  const { asOfMs, ageMs } = list.freshness;
+  const isNew = ({ fromMs, toMs }: Interval) => toMs === undefined && asOfMs - fromMs < windowMs;
+  const incident = list.incidents.filter(isOpenFailure).findLast((open) => causesOf(open).some(isNew));
+  if (incident !== undefined) return `the effect of incident ${incident.id} on clients is not measured yet`;
+  if (ageMs <= freshAgeMaxMs) return undefined;
+  return `the effect on clients is not measured for the last ${formatTimeSpan(ageMs)}`;
+}
+
+const isOpenFailure = (incident: IncidentSummary): boolean =>
+  ['ongoing', 'recovered'].includes(incident.state) && !incident.isStale && !isOverloadEpisode(incident);
+
+const causesOf = ({ faultPeriods = [], downtimes }: IncidentSummary): Interval[] => [
+  ...faultPeriods,
+  ...downtimes,
+];
 
 /** Returns how long writes have stalled within the window, or 0 if that is too little to count. */
 function notableStallMs(stalls: readonly Interval[], asOfMs: number): number {
@@ -123,39 +144,29 @@ function slownessOf({ id, effect }: IncidentSummary, { asOfMs }: Freshness): Cli
   return { incident: id, text, stalledServers: [], isTotal: false };
 }
 
-/** A throttled component responds between its waits, so it is often ready. */
-function throttlingOf({ id, downtimes }: IncidentSummary): ClientTrouble | undefined {
-  const names = downtimes.flatMap(({ component, isThrottled, toMs }) =>
-    isThrottled && toMs === undefined ? component : [],
-  );
-  if (names.length === 0) return undefined;
-  return {
-    incident: id,
-    text: `a CPU limit throttles ${names.join(', ')}`,
-    stalledServers: [],
-    isTotal: false,
-  };
-}
-
-function serviceTroubleOf(incident: IncidentSummary, { asOfMs }: Freshness): ClientTrouble | undefined {
-  const causes = [...(incident.faultPeriods ?? []), ...incident.downtimes];
-  if (!causes.some(({ toMs = asOfMs }) => asOfMs - toMs < aftermathMs)) return undefined;
+function serviceTroubleOf(
+  incident: IncidentSummary,
+  { asOfMs, ageMs }: Freshness,
+): ClientTrouble | undefined {
+  if (!causesOf(incident).some(({ toMs = asOfMs }) => asOfMs - toMs < aftermathMs)) return undefined;
+  // An outage in an old list may have ended.
+  const [is, are, fail] = ageMs > freshAgeMaxMs ? ['was', 'were', 'failed'] : ['is', 'are', 'fail'];
   const outages = [...serviceOutagesOf([incident])];
   const describe = (wantedState: string, sentence: (subject: string, verb: string) => string) => {
     const names = outages.flatMap(([service, state]) => (state === wantedState ? service : []));
-    if (names.length < 2) return names.map((name) => sentence(`Service ${name}`, 'is'));
+    if (names.length < 2) return names.map((name) => sentence(`Service ${name}`, is));
     return [
       sentence(
         names.length > listedServicesMax ? `${names.length} Services` : `Services ${names.join(' and ')}`,
-        'are',
+        are,
       ),
     ];
   };
   const texts = [
-    ...(gatewayOutageOf([incident], 'load-balancer') ? ['published Services are unreachable'] : []),
-    ...(gatewayOutageOf([incident], 'dns') ? ['cluster DNS is unavailable'] : []),
+    ...(gatewayOutageOf([incident], 'load-balancer') ? [`published Services ${are} unreachable`] : []),
+    ...(gatewayOutageOf([incident], 'dns') ? [`cluster DNS ${is} unavailable`] : []),
     ...describe('down', (subject, verb) => `${subject} ${verb} down`),
-    ...describe('degraded', (subject) => `some connections to ${subject} fail`),
+    ...describe('degraded', (subject) => `some connections to ${subject} ${fail}`),
   ];
   if (texts.length === 0) return undefined;
   return { incident: incident.id, text: texts.join(', '), stalledServers: [], isTotal: false };

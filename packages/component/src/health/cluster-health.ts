@@ -2,9 +2,10 @@
 // components, and `withIncidentEvidence` and then `withHostEvidence` can only make its verdict worse.
 
 import type { IncidentList } from '@kubelab/history/incidents';
+import { sharedLimitCount } from '@kubelab/history/overload-episodes';
 import { type HostCondition, isFailure } from '../host/conditions.js';
 import type { ComponentStatus } from '../supervisor-methods.js';
-import { findClientTroubles } from './client-trouble.js';
+import { findClientTroubles, findEvidenceGap } from './client-trouble.js';
 import { hasBadData, restoringRole } from './member-roles.js';
 
 const listedNamesMax = 4;
@@ -14,9 +15,14 @@ const listedNamesMax = 4;
  * may be the reason. `needsDocker` is advice for a container that has to be repaired with Docker.
  */
 export interface ComponentHealth
-  extends Pick<ComponentStatus, 'name' | 'role' | 'ready' | 'mayBeBusy' | 'needsDocker'> {
+  extends Pick<ComponentStatus, 'name' | 'role' | 'ready' | 'mayBeBusy' | 'isThrottled' | 'needsDocker'> {
   readonly kind: string;
   readonly state: ComponentStatus['state'] | 'down';
+}
+
+interface ClusterState {
+  readonly ready: boolean;
+  readonly components: readonly ComponentHealth[];
 }
 
 interface Quorum {
@@ -34,13 +40,17 @@ export interface Health {
   readonly stalledServers?: readonly string[];
   /** The ID of the incident that `text` quotes first. */
   readonly incident?: number;
+  /** `text` names a CPU limit, which holds up clients before an incident has measured that. */
+  readonly isThrottled?: true;
 }
 
-/** A member that may only be busy does not count as absent. */
+/** A member that may only be busy counts as absent once another one has had to call an election. */
 export function quorumOf(components: readonly ComponentHealth[]): Quorum {
   const voters = components.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
+  const hasElection = voters.some(({ role }) => role === 'preCandidate' || role === 'candidate');
   const absentVoters = voters.filter(
-    ({ role, mayBeBusy }) => (['', restoringRole].includes(role) || hasBadData(role)) && !mayBeBusy,
+    ({ role, mayBeBusy }) =>
+      (['', restoringRole].includes(role) || hasBadData(role)) && (!mayBeBusy || hasElection),
   );
   const quorumSize = Math.floor(voters.length / 2) + 1;
   return {
@@ -53,12 +63,29 @@ export function quorumOf(components: readonly ComponentHealth[]): Quorum {
 
 /**
  * `apiResponds` is true if an apiserver has just served a consistent read, which proves that etcd has a
- * leader and a quorum.
+ * leader and a quorum. A lack of CPU time follows the effect as its possible cause, and never replaces it.
  */
-export function assessHealth(
-  { ready, components }: { readonly ready: boolean; readonly components: readonly ComponentHealth[] },
-  apiResponds: boolean,
-): Health {
+export function assessHealth(status: ClusterState, apiResponds: boolean): Health {
+  const effect = assessEffect(status, apiResponds);
+  const busy = namesOf(status.components.filter(({ mayBeBusy }) => mayBeBusy));
+  const throttled = namesOf(status.components.filter(({ isThrottled }) => isThrottled));
+  // A throttled component responds between its waits, so it is often ready.
+  const isLimited = throttled.length > 0 && throttled.length < sharedLimitCount;
+  const health = withFindings(effect, [
+    ...(busy.length > 0 ? [`the machine is overloaded, so ${formatNames(busy)} may only be busy`] : []),
+    ...(isLimited ? [`a CPU limit throttles ${formatNames(throttled)}`] : []),
+  ]);
+  return isLimited ? { ...health, isThrottled: true } : health;
+}
+
+function withFindings(assessment: Health, findings: readonly string[], verb = 'is'): Health {
+  if (findings.length === 0) return assessment;
+  const text = findings.join('; ');
+  if (assessment.health === 'ready') return { health: 'degraded', text: `${verb} degraded: ${text}` };
+  return { ...assessment, text: `${assessment.text}; ${text}` };
+}
+
+function assessEffect({ ready, components }: ClusterState, apiResponds: boolean): Health {
   const ofKind = (wantedKind: string) => components.filter(({ kind }) => kind === wantedKind);
   const notServing = (reason: string): Health => ({
     health: 'notServing',
@@ -82,28 +109,21 @@ export function assessHealth(
       ...notServing(`writes are stalled at the etcd leader, ${formatNames(namesOf(leaders))}`),
       stalledServers: namesOf(ofKind('apiserver')),
     };
-  const busyNames = namesOf(components.filter(({ mayBeBusy }) => mayBeBusy));
-  if (busyNames.length > 0)
-    return {
-      health: apiResponds ? 'degraded' : 'notServing',
-      text: `${apiResponds ? 'is degraded but serving' : 'did not respond in time'}; the machine is overloaded, so ${formatNames(busyNames)} may only be busy`,
-    };
-  if (!apiResponds && voters.length > 0 && voters.every(({ role }) => role !== 'leader'))
+  const mayLead = ({ role, mayBeBusy }: ComponentHealth) => role === 'leader' || mayBeBusy;
+  if (!apiResponds && voters.length > 0 && !voters.some(mayLead))
     return { ...notServing('etcd has not elected a leader'), health: 'noMajority' };
-  if (ready)
-    return {
-      health: 'ready',
-      text: apiResponds ? 'is ready' : 'is ready, but did not list its Services in time',
-    };
+  if (ready && apiResponds) return { health: 'ready', text: 'is ready' };
+  if (ready) return { health: 'degraded', text: 'is degraded: no apiserver completed a read in time' };
   if (!apiResponds) return notServing('no apiserver completed a read in time');
   // The `endpoint` component is the load balancer in front of the apiservers.
   const [endpoint] = ofKind('endpoint');
-  if (endpoint?.role === '') return notServing(`the API endpoint, ${endpoint.name}, is ${endpoint.state}`);
+  if (endpoint?.role === '' && !endpoint.mayBeBusy)
+    return notServing(`the API endpoint, ${endpoint.name}, is ${endpoint.state}`);
   const unreadyNames = namesOf(components.filter((component) => !component.ready));
   const names = formatNames(unreadyNames);
   return {
     health: 'degraded',
-    text: `is degraded but serving${names === '' ? '' : `; not ready: ${names}`}`,
+    text: `is degraded, but the API responds${names === '' ? '' : `; not ready: ${names}`}`,
   };
 }
 
@@ -116,16 +136,18 @@ export function withIncidentEvidence(
   components: readonly ComponentHealth[],
   list: IncidentList | undefined,
 ): Health {
-  if (list === undefined || !isServing(assessment)) return assessment;
-  const servers = namesOf(components.filter(({ kind, ready }) => kind === 'apiserver' && ready));
-  const troubles = findClientTroubles(list, servers);
-  if (troubles[0] === undefined) return assessment;
+  if (!isServing(assessment)) return assessment;
+  const readyOfKind = (wanted: string) => components.filter(({ kind, ready }) => kind === wanted && ready);
+  const troubles = list === undefined ? [] : findClientTroubles(list, namesOf(readyOfKind('apiserver')));
+  if (troubles[0] === undefined) {
+    const gap = readyOfKind('history').length > 0 ? findEvidenceGap(list) : undefined;
+    return withFindings(assessment, gap === undefined ? [] : [gap], 'may be');
+  }
   const { incident, stalledServers, isTotal } = troubles[0];
-  const text = troubles.map((trouble) => `${trouble.text} (incident ${trouble.incident})`).join('; ');
+  const texts = troubles.map((trouble) => `${trouble.text} (incident ${trouble.incident})`);
   const details = { incident, stalledServers };
-  if (isTotal) return { health: 'notServing', text: `is not serving: ${text}`, ...details };
-  const prefix = assessment.health === 'ready' ? 'is degraded:' : `${assessment.text};`;
-  return { health: 'degraded', text: `${prefix} ${text}`, ...details };
+  if (isTotal) return { health: 'notServing', text: `is not serving: ${texts.join('; ')}`, ...details };
+  return { ...withFindings(assessment, texts), ...details };
 }
 
 /** Corrects the health that the components suggest by what is known about kubectl's path and the host. */

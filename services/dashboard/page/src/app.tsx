@@ -146,6 +146,7 @@ function Health() {
     // dashboard-0 does not list itself, and a cluster in a tab does not have it.
     const count = components.value.length + Number(browserCluster.value === undefined);
     if (health === 'ready') return { tone: 'good', text: `${count} components ready` };
+    if (verdict.value?.text.startsWith('may be')) return { tone: 'plain', text: 'Cluster may be degraded' };
     const state = health === 'degraded' ? 'Cluster degraded' : 'Cluster not serving';
     const unreadyNames = components.value.filter(({ ready }) => !ready).map(({ name }) => name);
     const names = unreadyNames.length > 2 ? `${unreadyNames.length} components` : unreadyNames.join(', ');

@@ -42,6 +42,7 @@ export interface ComponentState {
   readonly conditions?: readonly HostCondition[];
   /** In its latest response, the component said that it had to wait for a CPU. */
   readonly isShortOfCpu?: true;
+  readonly isThrottled?: true;
   readonly memoryBytes: number | null;
   readonly pid: number | null;
   readonly uptimeMs: number | null;
@@ -224,6 +225,7 @@ function stateFromResponse(
     ready,
     ...(conditions.length > 0 && { conditions }),
     ...(status.isShortOfCpu === true && { isShortOfCpu: true }),
+    ...(status.isThrottled === true && { isThrottled: true }),
     memoryBytes: numberOrNull(status.memoryBytes),
     pid: numberOrNull(status.pid),
     uptimeMs,
@@ -241,7 +243,7 @@ function stateWithoutResponse(
   atMs: number,
 ): ComponentState {
   const sinceMs = isResponding(previousState) ? atMs : previousState.sinceMs;
-  const { conditions: _outdated, ...lastingFields } = previousState;
+  const { conditions: _outdated, isThrottled: _unknown, ...lastingFields } = previousState;
   return {
     ...lastingFields,
     state: previousState.state === 'down' ? 'down' : state,

@@ -41,12 +41,12 @@ export function ClusterBanner() {
 
 /** Shows the verdict of `kubelab status` if clients are affected. */
 function VerdictBanner() {
-  const { health = 'ready', text = '', incident } = verdict.value ?? {};
+  const { health = 'ready', text = '', incident, isThrottled } = verdict.value ?? {};
   const isServing = health === 'ready' || health === 'degraded';
   const failingSinceMs = useRef<number | undefined>(undefined);
   failingSinceMs.current = isServing ? undefined : (failingSinceMs.current ?? nowMs.value);
   const isLasting = nowMs.value - (failingSinceMs.current ?? nowMs.value) >= bannerDelayMs;
-  if (!isLasting && incident === undefined) return <ObjectsBanner />;
+  if (!isLasting && incident === undefined && !isThrottled) return <ObjectsBanner />;
   // The title is announced, so it must not contain a duration that changes every second.
   const [, state, details] = /^([^:;]*)[:;]? ?(.*)$/.exec(text) ?? [];
   // That the API cannot read from etcd needs no banner of its own.

@@ -27,6 +27,7 @@ export interface ComponentState {
   readonly program?: string;
   readonly ready: boolean;
   readonly isShortOfCpu?: true;
+  readonly isThrottled?: true;
   readonly memoryBytes: number | null;
   readonly pid: number | null;
   readonly uptimeMs: number | null;

@@ -6,7 +6,7 @@ import { clusterNowMs } from '../cluster-clock.js';
 import { queryHistory } from '../history-client.js';
 import { poll } from '../objects/clock.js';
 
-const pollMs = 2_000;
+export const pollMs = 2_000;
 const lookbackMs = 3_600_000;
 /** Only the latest incidents are loaded with their steps, because each takes a request. */
 const reportsMax = 10;

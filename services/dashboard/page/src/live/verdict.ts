@@ -4,7 +4,7 @@ import { failedApiKinds } from '../model/api-health.js';
 import { clusterHealthOf } from '../model/cluster-health.js';
 import { nowMs } from '../objects/clock.js';
 import { components } from './live.js';
-import { recentIncidents } from './recent-incidents.js';
+import { pollMs, recentIncidents } from './recent-incidents.js';
 
 /** The verdict of `kubelab status`. It is undefined until the components have been polled. */
 export const verdict = computed((): Health | undefined => {
@@ -12,11 +12,11 @@ export const verdict = computed((): Health | undefined => {
   const apiResponds = failedApiKinds(states).length === 0;
   const isPollPending = states.some(({ state, sinceMs }) => state === 'starting' && sinceMs === 0);
   if (states.length === 0 || (isPollPending && !apiResponds)) return undefined;
-  const { incidents, freshness, receivedAtMs } = recentIncidents.value;
-  const list = freshness && {
-    incidents,
-    freshness: { ...freshness, ageMs: freshness.ageMs + nowMs.value - (receivedAtMs.value ?? 0) },
-  };
+  const { incidents, freshness, receivedAtMs, error } = recentIncidents.value;
+  const isListPending = freshness === undefined && error === '';
+  if (isListPending && apiResponds && states.every(({ ready }) => ready)) return undefined;
+  const overdueMs = Math.max(0, nowMs.value - (receivedAtMs.value ?? 0) - pollMs);
+  const list = freshness && { incidents, freshness: { ...freshness, ageMs: freshness.ageMs + overdueMs } };
   return clusterHealthOf(states, apiResponds, list);
 });
 

@@ -9,7 +9,7 @@ import type { HostCondition } from '@kubelab/component/host-conditions';
 import type { IncidentList } from '@kubelab/history/incidents';
 
 /** The part of a polled component's state that the verdict needs. */
-export interface PolledComponent extends Pick<ComponentHealth, 'name' | 'role' | 'ready'> {
+export interface PolledComponent extends Pick<ComponentHealth, 'name' | 'role' | 'ready' | 'isThrottled'> {
   readonly component: string;
   readonly state: 'running' | 'starting' | 'silent' | 'down';
   readonly isShortOfCpu?: true;
@@ -17,13 +17,14 @@ export interface PolledComponent extends Pick<ComponentHealth, 'name' | 'role' |
 }
 
 export function componentHealthOf(polled: PolledComponent): ComponentHealth {
-  const { name, component, state, role, ready, isShortOfCpu } = polled;
+  const { name, component, state, role, ready, isShortOfCpu, isThrottled } = polled;
   return {
     name,
     kind: component,
     state: state === 'silent' ? 'unresponsive' : state,
     role,
     ready,
+    ...(isThrottled && { isThrottled }),
     ...(state === 'silent' && isShortOfCpu && { mayBeBusy: true }),
   };
 }

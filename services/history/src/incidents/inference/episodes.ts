@@ -1,4 +1,5 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
+import { sharedLimitCount } from '@kubelab/history/overload-episodes';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Event, is, isExit, roleOf } from '../model/events.js';
 import { forever } from '../model/spans.js';
@@ -19,9 +20,6 @@ const immediateCommands: readonly string[] = ['kill', 'pause', 'stop', 'restart'
 
 /** Returns the incident's first overload event, which reports a CPU shortage or throttling by a CPU limit. */
 export const overloadOf = (graph: IncidentGraph): Event | undefined => graph.events('machine.overloaded')[0];
-
-/** If this many components hit the same CPU limit together, the limit applies to the whole cluster. */
-const sharedLimitCount = 4;
 
 /**
  * Classifies the cause of an incident. Throttling of only a few components counts as a failure, not as an

@@ -2,11 +2,11 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { replayFolder } from './replay/recording.js';
+import { loadRecording, replay, replayFolder } from './replay/recording.js';
 import { parts, readLabels, scoreCauses, scorePart, totalOf } from './replay/score.js';
 
 const scores = {
-  tuning: { right: 89, wrong: 0, extra: 0, missing: 1, unknown: 0 },
+  tuning: { right: 104, wrong: 0, extra: 0, missing: 1, unknown: 0 },
   'held-out': { right: 34, wrong: 1, extra: 1, missing: 0, unknown: 1 },
 };
 
@@ -14,6 +14,15 @@ for (const part of parts)
   t.test(`the causes of the ${part} part keep their score`, async (t) => {
     t.strictSame(totalOf(scorePart(part)), scores[part]);
   });
+
+t.test('the timeouts in the queue of a new pod belong to its start alone', async (t) => {
+  for (const name of ['quotes', 'quotes-busy'])
+    for (const { causes = [] } of replay(loadRecording(name)).filter((row) => row.name !== 'freeze'))
+      t.strictSame(
+        causes.filter(({ symptom }) => symptom.includes('timeout')).map(({ id }) => id),
+        ['ready-too-early'],
+      );
+});
 
 t.test('every recording is labelled in exactly one part, and the corpus stays under 10 MB', async (t) => {
   const folder = join(replayFolder, 'recordings');

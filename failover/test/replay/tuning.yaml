@@ -126,3 +126,14 @@ tomcat:
     drain: [budget-blocks-drain@haproxy, ready-too-early@tomcat]
 notes:
   notes-busy: { rolling-restart.mongo: [no-readiness-probe@mongo] }
+quotes:
+  quotes-busy:
+    rolling-restart.quotes: [no-shutdown-delay@quotes, ready-too-early@quotes]
+    pod-deletion.quotes: [no-shutdown-delay@quotes, ready-too-early@quotes]
+    freeze.quotes: [probe-misses-hang@quotes]
+    drain: [budget-blocks-drain@edge, no-shutdown-delay@quotes, ready-too-early@quotes]
+  quotes:
+    rolling-restart.quotes: [no-shutdown-delay@quotes, ready-too-early@quotes]
+    pod-deletion.quotes: [no-shutdown-delay@quotes, ready-too-early@quotes]
+    freeze.quotes: [probe-misses-hang@quotes]
+    drain: [budget-blocks-drain@edge, ready-too-early@quotes]

@@ -7,6 +7,7 @@ import type { Hypothesis, Row } from '../model.js';
 import { isConnectionFailure, suspectOf } from '../paths.js';
 import { specChange } from '../remedies.js';
 import { symptomsIn } from '../row.js';
+import { findErrorBurst } from '../starts.js';
 import {
   callersOf,
   canServe,
@@ -19,7 +20,6 @@ import {
   tierOf,
 } from '../timeline.js';
 import { hasPersistentVolume, isSingleStore, nodePortsOf } from '../workload-settings.js';
-import { findErrorBurst } from './startup.js';
 
 /** Undefined without socket samples, and for a named port: only pods that declare it get traffic. */
 function hasListened({ sockets }: PodRecord, { targetPorts }: ServiceRecord): boolean | undefined {

@@ -12,6 +12,7 @@ import {
 } from '../paths.js';
 import { sidecarDelayChanges, suggestSecondReplica, suggestShutdownDelay } from '../remedies.js';
 import { fillsEpisodes, isBrokenOff, symptomsIn, timestampToleranceMs, widen } from '../row.js';
+import { findStartQueues } from '../start-queues.js';
 import {
   allowedDowntimesOf,
   callersOf,
@@ -79,13 +80,15 @@ function findHandovers(row: Row, workload: WorkloadRecord): Shutdown[] {
 
 /**
  * A pod that stops breaks connections. Other errors count only if they cannot come from another tier, or from
- * an election among the remaining replicas.
+ * an election among the remaining replicas. Requests that waited for a starting pod never count.
  */
 function shutdownSymptoms(row: Row, workload: WorkloadRecord): Attempt[] {
   const isStateless = !keepsData(row, workload);
+  const queued = new Set(findStartQueues(row, workload).flatMap(({ timeouts }) => timeouts));
   return row.symptoms.filter(
     (symptom) =>
-      isConnectionFailure(symptom, workload) || (isStateless && isSoleSuspect(row, symptom, workload)),
+      !queued.has(symptom) &&
+      (isConnectionFailure(symptom, workload) || (isStateless && isSoleSuspect(row, symptom, workload))),
   );
 }
 

@@ -3,18 +3,19 @@
 import { humanDuration } from '@kubelab/chaos';
 import { socketSampleIntervalMs } from '@kubelab/history/sockets';
 import type { Period } from '../../contract.js';
-import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
+import type { WorkloadRecord } from '../../evidence/contract.js';
 import { loggedLines, quote, quoteLoggedError } from '../logged-errors.js';
 import type { Attempt, Hypothesis, Row } from '../model.js';
 import { isConnectionFailure, isOwnConnectionError, isSoleSuspect, suspectOf } from '../paths.js';
 import { suggestReadinessProbe, suggestRequestProbe } from '../remedies.js';
 import { successRate, timestampToleranceMs } from '../row.js';
+import { findStartQueues, type StartQueue } from '../start-queues.js';
+import { findErrorBurst, findStarts, type Start } from '../starts.js';
 import {
   availablePods,
   electionMsMax,
   endpointPropagationMs,
   nameOf,
-  podsOf,
   servicesOf,
   stateAt,
 } from '../timeline.js';
@@ -25,14 +26,6 @@ const startedPattern =
   /server startup in|started \w+ in [\d.]+ seconds|waiting for connections|ready (to accept|for) connections/i;
 /** A pod that serves this soon after it became ready is not late. */
 const delayMsMax = 500;
-
-/** One run of a pod's containers, which ends when they restart. */
-interface Start {
-  readonly workload: WorkloadRecord;
-  readonly pod: PodRecord;
-  readonly run: Period;
-  readonly readyAtMs: number;
-}
 
 /** A time in which a pod was ready, and is known not to have served. */
 interface Delay extends Period {
@@ -56,6 +49,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
       ),
       ...explainByTiming(row, start),
     ])
+    .concat(findStartQueues(row, workload).map(explainByQueue))
     .map((finding) => ({
       ...finding,
       id: probe ? 'ready-too-early' : 'no-readiness-probe',
@@ -63,22 +57,6 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
       evidence: `${finding.evidence} ${probeText}`,
       ...(probe ? suggestRequestProbe : suggestReadinessProbe)(row, workload),
     }));
-}
-
-/** The runs that first became ready after the first fault. */
-function findStarts(row: Row, workload: WorkloadRecord): Start[] {
-  return podsOf(row, workload).flatMap((pod) => {
-    const restartsOf = (index: number): number | undefined =>
-      pod.changes[index]?.containers.reduce((sum, { restarts }) => sum + restarts, 0);
-    const firstChanges = pod.changes.filter((_, index) => restartsOf(index) !== restartsOf(index - 1));
-    return firstChanges.flatMap(({ timeMs: fromMs }, index) => {
-      const toMs = firstChanges[index + 1]?.timeMs ?? row.result.toMs;
-      const ready = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= fromMs && timeMs < toMs);
-      return ready && ready.timeMs > row.startMs
-        ? { workload, pod, run: { fromMs, toMs }, readyAtMs: ready.timeMs }
-        : [];
-    });
-  });
 }
 
 function findClosedPort(row: Row, { workload, pod, readyAtMs }: Start): Delay[] {
@@ -140,6 +118,11 @@ function explainByDelay(row: Row, { workload, pod }: Start, delay: Delay): Findi
   };
 }
 
+function explainByQueue({ pod, readyAtMs, released, releasedAtMs, timeouts }: StartQueue): Finding {
+  const evidence = `After ${nameOf(pod)} became ready, requests waited until they timed out. ${released.length} waiting requests completed together ${humanDuration(releasedAtMs - readyAtMs)} later.`;
+  return { support: 'mechanism', explains: timeouts, evidence };
+}
+
 /** Without a known delay, the errors of a start begin when the pod is ready, and stop by themselves. */
 function explainByTiming(row: Row, { workload, pod, readyAtMs }: Start): Finding[] {
   const probe = findServingContainer(row, workload).container.readinessProbe;
@@ -159,15 +142,4 @@ function explainByTiming(row: Row, { workload, pod, readyAtMs }: Start): Finding
   if (!explains.some(fitsStartup)) return [];
   const evidence = `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
   return [{ support: logExcerpt ? 'log' : 'timing', explains, evidence }];
-}
-
-/** Returns the uninterrupted series of errors that follows `startMs`. */
-export function findErrorBurst({ symptoms }: Row, startMs: number): Attempt[] {
-  const errorBurst: Attempt[] = [];
-  // Allows 200 ms, because the test observes a pod's readiness slightly late.
-  for (const symptom of symptoms.filter(({ fromMs }) => fromMs >= startMs - 200)) {
-    if (symptom.fromMs > (errorBurst.at(-1)?.toMs ?? startMs) + endpointPropagationMs) break;
-    errorBurst.push(symptom);
-  }
-  return errorBurst;
 }

@@ -4,6 +4,7 @@ import t from 'tap';
 import { quote } from '../src/diagnosis/logged-errors.js';
 import { describePorts } from '../src/evidence/records.js';
 import { diagnoseFixture, type FailureFixture, failsBetween, makePod, makeWorkload } from './evidence.js';
+import { loadRecording, replay } from './replay/recording.js';
 
 const tcpSocket = { port: 8080 };
 const httpGet = { path: '/', port: 8080 };
@@ -36,6 +37,28 @@ t.test('an HTTP server gets an httpGet probe, and the advice says that the path 
       });
   }
 });
+
+t.test(
+  'a server behind a proxy gets the path of the client, if it has logged a success for it',
+  async (t) => {
+    const recording = JSON.stringify(loadRecording('quotes-busy'));
+    const pathsWith = (line: string): string[] => {
+      const changed = recording.replace(/GET \/quotes => [^"]*/g, JSON.stringify(line).slice(1, -1));
+      const changes = replay(JSON.parse(changed)).flatMap(({ causes = [] }) =>
+        causes.map((cause) => cause.changes),
+      );
+      return [...new Set(JSON.stringify(changes).match(/(?<="path":")[^"]*/g))];
+    };
+    for (const [line, path] of [
+      ['GET /quotes => generated 66 bytes in 0 msecs (HTTP/1.1 200)', '/quotes'],
+      ['"GET /quotes HTTP/1.1" 200 66', '/quotes'],
+      ['{"method":"GET","uri":"/quotes","status":200}', '/quotes'],
+      ['GET /quotes => generated 200 bytes in 0 msecs (HTTP/1.1 404)', '/'],
+      ['"GET /reset/token HTTP/1.1" 200 66', '/'],
+    ] as const)
+      t.strictSame(pathsWith(line), [path], line);
+  },
+);
 
 t.test('the name of a port in the Service or in the pod shows that a server speaks HTTP', async (t) => {
   const metadata = { name: 'web', namespace: 'default', labels: { app: 'web' } };

@@ -4,6 +4,7 @@ import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
 import type { Row } from './model.js';
 import { slowestRequestSeconds } from './row.js';
+import { findServedPath } from './served-paths.js';
 import { dependenciesOf, servicesOf } from './timeline.js';
 import {
   findServingContainer,
@@ -118,9 +119,11 @@ function chooseRequest(
   const hasRequest = container.readinessProbe !== undefined && !container.readinessProbe.tcpSocket;
   if (handler !== undefined || hasRequest || port === undefined || !servesPlainHttp(row, workload))
     return { handler, note: '' };
+  const path = findServedPath(row, workload);
+  if (path !== undefined) return { handler: { httpGet: { path, port } }, note: '' };
   return {
     handler: { httpGet: { path: '/', port } },
-    note: ' Check that the server responds to GET / with a status below 400, or choose another path.',
+    note: ' The path is a guess. Check that the server responds to GET / with a status below 400, or choose another path.',
   };
 }
 

@@ -6,6 +6,7 @@ import { htmlReport } from '../src/report/html.js';
 import { junitReport } from '../src/report/junit.js';
 import { markdownReport } from '../src/report/markdown.js';
 import { rowProgressLines } from '../src/report/progress.js';
+import { reportLines } from '../src/report/text.js';
 import { failure } from '../src/verdict.js';
 import { makeRow, makeTier, shopReport, shopScope } from './shop-report.js';
 
@@ -17,6 +18,16 @@ const failedBy = (id: CauseId, fields: Partial<CaseResult> = {}) =>
     ],
     ...fields,
   });
+
+t.test('the terminal names the broken rule of recovery, even if the cause is known', async (t) => {
+  const problems = [failure('the client recovered only after the queue was full', 'recovers')];
+  const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
+  const report = { ...shopReport, cases: [failedBy('probe-misses-hang', { problems })] };
+  t.match(
+    reportLines(terminal, report, { isSaved: true }).join('\n'),
+    'db failed: the client recovered only after',
+  );
+});
 
 t.test('a failed row says how to accept it, only where that is reasonable', async (t) => {
   const print = (id: CauseId, fields?: Partial<CaseResult>) => rowProgressLines(failedBy(id, fields)).join();

@@ -100,8 +100,8 @@ function wrap(terminal: Terminal, { prefix, text }: Record<'prefix' | 'text', st
 function formatCaseLines(result: CaseResult): string[] {
   const { id, verdict, problems, notes, output, causes = [], finalState = [] } = result;
   const isExplained = causes.length > 0 && causes.every(({ certainty }) => certainty !== 'unknown');
-  const isCoveredByCause = ({ rule }: Problem): boolean =>
-    isExplained && (rule === 'no-errors' || rule === 'recovers');
+  // A cause counts the errors, but says neither when nor how the client had to recover.
+  const isCoveredByCause = ({ rule }: Problem): boolean => isExplained && rule === 'no-errors';
   const excerpt =
     output.length === 0 ? [] : ["last lines of the client's output:", ...output.map((line) => `  ${line}`)];
   // A client cannot finish cleanly while the application is down.

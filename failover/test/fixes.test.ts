@@ -7,6 +7,7 @@ import type { Cause } from '../src/diagnosis/contract.js';
 import { tryFixes } from '../src/fixes/trial.js';
 import { markdownReport } from '../src/report/markdown.js';
 import { describeScope } from '../src/scope/statements.js';
+import { failure } from '../src/verdict.js';
 import { withFakeSession } from './session.js';
 import { faultOf, makeRow, shopReport } from './shop-report.js';
 
@@ -38,7 +39,11 @@ const unlessPatched = (patched: string, ...causes: Cause[]): Cause[] =>
   causes.filter(({ workload }) => !patched.includes(workload?.name ?? ''));
 
 /** `rows` return the causes of their failure, given the names of the patched workloads, such as `web+db`. */
-async function runTrial(rows: Record<string, (patched: string) => Cause[]>, omitted: string[] = []) {
+async function runTrial(
+  rows: Record<string, (patched: string) => Cause[]>,
+  omitted: string[] = [],
+  broken?: string,
+) {
   let patched = '';
   const runs: string[] = [];
   const resultOf = (id: string): CaseResult => {
@@ -46,6 +51,9 @@ async function runTrial(rows: Record<string, (patched: string) => Cause[]>, omit
     const verdict = causes.some(({ workload }) => workload?.name === 'web') ? 'failed' : 'passed';
     return makeRow(id, causes.length > 0, {
       ...(causes[0]?.id === 'undecided' && { verdict: 'undecided' }),
+      ...(causes.some((cause) => cause.id === 'budget-blocks-drain') && {
+        problems: [failure('blocked', 'completes')],
+      }),
       causes,
       tiers: [{ workload: 'deployment/web', decidedBy: 'client', verdict }],
     });
@@ -58,6 +66,9 @@ async function runTrial(rows: Record<string, (patched: string) => Cause[]>, omit
     install: async (installed) => {
       const changed = installed.filter((object, index) => object !== objects[index]);
       patched = changed.map(({ metadata }) => metadata.name).join('+');
+      if (broken === undefined || !patched.includes(broken)) return;
+      runs.push(`setup(${patched})`);
+      throw new UsageError(`Deployment ${broken}: status 404`);
     },
     runCase: async (id) => {
       runs.push(`${id}(${patched})`);
@@ -150,6 +161,18 @@ t.test('a patch is unverified if its row still fails, or cannot run', async (t) 
     },
   });
   t.match(text, /\(unverified\).*did not finish: exceeded quota/s);
+});
+
+t.test('a patch with which the application does not start fails alone', async (t) => {
+  const budget = makeCause('db', { id: 'budget-blocks-drain' });
+  const rows = { crash: needsWeb, drain: (patched: string) => unlessPatched(patched, web, budget) };
+  const { summary, patched, text } = await runTrial(rows, [], 'web');
+  t.equal(summary, 'setup(web+db) drain(db) drain(): verified unverified');
+  t.equal(patched, 'db');
+  t.match(text, 'web.yaml is unverified: with it, the setup failed: Deployment web: status 404');
+  const alone = await runTrial({ crash: needsWeb }, [], 'web');
+  t.equal(alone.summary, 'setup(web): unverified');
+  t.match(alone.text, 'status 404');
 });
 
 t.test('the scope names the omitted rows that ran to verify a patch', (t) =>

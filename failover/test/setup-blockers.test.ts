@@ -41,7 +41,7 @@ function setupError(spec: object, ...others: KubeObject[]): Promise<unknown> {
       },
     });
     const session = { ...base, api, test: { ...base.test, objects } };
-    return awaitSetup(session, new TestImages(session), async () => 'pending').catch(messageOf);
+    return awaitSetup(session, new TestImages(session), async () => 'pod web-a: pending').catch(messageOf);
   });
 }
 
@@ -84,6 +84,22 @@ t.test('the setup waits if the object is optional, or may still be created', asy
   );
   t.match(await setupError(usingSecret(), makeJob('writer')), /set setupTimeout\n.*needs Secret db/);
 });
+
+t.test(
+  'the error names the status of a failing probe, and suggests more time only if that may help',
+  async (t) => {
+    const errorWith = (status: number, name = 'web-a') => {
+      const message = `Readiness probe failed: HTTP probe failed with statuscode: ${status}`;
+      return setupError({}, { ...make('v1/Event/probe'), involvedObject: { name }, message });
+    };
+    t.match(
+      await errorWith(404),
+      /pending\n +The readiness probe of pod web-a gets the HTTP status 404. Check/,
+    );
+    t.match(await errorWith(503), /set setupTimeout\n.*status 503$/);
+    t.match(await errorWith(404, 'db-a'), /set setupTimeout$/);
+  },
+);
 
 /** Handles a failed pull of `shop:1`. Returns the warnings and the error. */
 async function pullOutcome(t: Test, files: Files, errors: { pull: string; load?: string }): Promise<string> {

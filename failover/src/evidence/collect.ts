@@ -243,7 +243,7 @@ async function readFindings(
       const findings = await findingsOf(workload);
       for (const { links: causeChain } of findings.filter(isProblem)) {
         const sentences = causeChain.map((link) =>
-          printable(toSharedText(`${formatRef(link)} ${link.text}.`)),
+          printable(`${toSharedText(`${formatRef(link)} ${link.text}`)}.`),
         );
         problems.push({ workload, sentences });
       }

@@ -1,6 +1,8 @@
 /** `--try-fixes`: reruns the failed rows of a failover test with the patches, and verifies each patch. */
 import { deepEqual, type KubeObject } from '@kubelab/api';
+import { UsageError } from '@kubelab/terminal';
 import type { CaseResult, FailoverTest, Fixes, Patch, PatchTrial } from '../contract.js';
+import type { Change } from '../diagnosis/contract.js';
 import { causeKey } from '../diagnosis/diagnose.js';
 import { isSameObject } from '../evidence/records.js';
 import { isSetupError } from '../session.js';
@@ -31,7 +33,7 @@ export function suggestFixes(
   return { patches: buildPatches(causes, test, liveObjects), reruns: [], masked: [] };
 }
 
-/** The returned `reruns` ran with exactly the returned `patches`, which stay installed. */
+/** The `reruns` ran with the returned `patches` that let the application start. Those stay installed. */
 export function tryFixes(
   test: TrialTest,
   results: readonly CaseResult[],
@@ -47,9 +49,12 @@ class Trial {
   readonly #runs: { patches: readonly Patch[]; result: CaseResult }[] = [];
   readonly #masked: CaseResult[] = [];
   readonly #trials = new Map<Patch, PatchTrial>();
+  /** The patches with which the application does not start. They take no part in the reruns. */
+  readonly #rejected: Patch[] = [];
   #reruns: CaseResult[] = [];
   #patches: readonly Patch[];
-  #installed: readonly Patch[] = [];
+  /** Undefined after a failed installation. */
+  #installed: readonly Patch[] | undefined = [];
 
   constructor(test: TrialTest, results: readonly CaseResult[], cluster: TrialCluster) {
     this.#test = test;
@@ -74,9 +79,15 @@ class Trial {
   /** Starts over whenever a rerun suggests further patches. */
   async #rerunFailedRows(ids: readonly string[]): Promise<void> {
     this.#reruns = [];
+    if (this.#patches.length === 0) return;
+    if (await this.#rejectBrokenPatches())
+      return this.#rerunFailedRows(
+        selectRows(this.#withoutRejectedChanges([...this.#results, ...this.#masked])),
+      );
     for (const [index, id] of ids.entries()) {
       const result = await this.#run(id, this.#patches);
-      const { patches } = suggestFixes(this.#test, [...this.#results, ...this.#masked, result]);
+      const results = this.#withoutRejectedChanges([...this.#results, ...this.#masked, result]);
+      const { patches } = suggestFixes(this.#test, results);
       if (this.#masked.length + 1 < attemptsMax && !deepEqual(patches, this.#patches)) {
         this.#masked.push(result);
         this.#patches = patches;
@@ -85,6 +96,52 @@ class Trial {
       }
       this.#reruns.push(result);
     }
+  }
+
+  /** Installs the patches. If that fails, adds them one by one, and returns whether it rejected any. */
+  async #rejectBrokenPatches(): Promise<boolean> {
+    const all = this.#patches;
+    const failure = await this.#tryInstall(all);
+    if (failure === undefined) return false;
+    // A failure takes a whole setup timeout. If its patch comes last, it need not be repeated.
+    const isNamed = ({ target }: Patch): number => Number(failure.includes(`${target.kind} ${target.name}:`));
+    let working: readonly Patch[] = [];
+    for (const patch of all.toSorted((a, b) => isNamed(a) - isNamed(b))) {
+      const patches = all.filter((other) => other === patch || working.includes(other));
+      const reason = patches.length === all.length ? failure : await this.#tryInstall(patches);
+      if (reason === undefined) working = patches;
+      else {
+        this.#rejected.push(patch);
+        this.#trials.set(patch, {
+          status: 'unverified',
+          text: `with it, the setup failed: ${reason.replace(/\n\s*/g, '. ')}`,
+        });
+      }
+    }
+    this.#patches = working;
+    return true;
+  }
+
+  /** Returns why the application does not start with the patches. */
+  async #tryInstall(patches: readonly Patch[]): Promise<string | undefined> {
+    try {
+      await this.#install(patches);
+      return undefined;
+    } catch (error) {
+      if (error instanceof UsageError) return error.message;
+      throw error;
+    }
+  }
+
+  #withoutRejectedChanges(results: readonly CaseResult[]): CaseResult[] {
+    const isRejected = ({ target }: Change): boolean =>
+      this.#rejected.some((patch) => isSameObject(patch.target, target));
+    return results.map((result) => ({
+      ...result,
+      causes: result.causes?.map((cause) =>
+        cause.changes.some(isRejected) ? { ...cause, changes: [] } : cause,
+      ),
+    }));
   }
 
   async #verifyPatches(): Promise<void> {
@@ -115,6 +172,7 @@ class Trial {
   async #install(patches: readonly Patch[]): Promise<void> {
     if (deepEqual(patches, this.#installed)) return;
     this.#cluster.progress(`reinstalling with ${patches.map(({ file }) => file).join(', ') || 'no patches'}`);
+    this.#installed = undefined;
     await this.#cluster.install(applyPatches(this.#test, patches));
     this.#installed = patches;
   }
@@ -122,7 +180,10 @@ class Trial {
   #fixes(): Fixes {
     const unfinished = { status: 'unverified', text: 'its test did not finish' } as const;
     return {
-      patches: this.#patches.map((patch) => ({ ...patch, trial: this.#trials.get(patch) ?? unfinished })),
+      patches: [...this.#patches, ...this.#rejected].map((patch) => ({
+        ...patch,
+        trial: this.#trials.get(patch) ?? unfinished,
+      })),
       reruns: this.#reruns,
       masked: this.#masked,
       otherRuns: this.#runs
@@ -151,7 +212,7 @@ function selectRows(results: readonly CaseResult[]): string[] {
     const covered = selected.flatMap(patchedCauses);
     if (patchedCauses(row).some((key) => !covered.includes(key))) selected.push(row);
   }
-  return selected.map(({ id }) => id);
+  return [...new Set(selected.map(({ id }) => id))];
 }
 
 function candidateOf(patch: Patch, results: readonly CaseResult[]): Candidate {

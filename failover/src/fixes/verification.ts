@@ -1,5 +1,7 @@
 /** Decides whether one patch is verified, and asks only for the runs that the decision needs. */
 import type { CaseResult, Patch, PatchTrial, TestCase } from '../contract.js';
+import type { Cause } from '../diagnosis/contract.js';
+import { violates } from '../diagnosis/row.js';
 import { isSameObject } from '../evidence/records.js';
 import { tierName } from '../scope/inventory.js';
 import { combineVerdicts, failure, undecided, type Verdict } from '../verdict.js';
@@ -166,11 +168,30 @@ function passes(experiment: Experiment, candidate: Candidate, result: CaseResult
   return !isBlamed && verdicts.length > 0 && verdicts.every((verdict) => verdict === 'passed');
 }
 
+/** An unblocked drain may still have errors of other workloads, which fail all tiers on the path. */
+function unblocks(
+  { workloads }: Candidate,
+  { better, worse }: Record<'better' | 'worse', CaseResult>,
+): boolean {
+  const isOwn = ({ workload }: Cause): boolean => workloads.some((id) => isSameObject(id, workload));
+  const { causes = [] } = better;
+  return (
+    violates(worse, 'completes') &&
+    worse.causes?.some(isOwn) === true &&
+    rowVerdict(better) === 'failed' &&
+    !violates(better, 'completes') &&
+    causes.length > 0 &&
+    causes.every((cause) => cause.certainty === 'observed' && !isOwn(cause))
+  );
+}
+
 function isBetter(
   experiment: Experiment,
   candidate: Candidate,
   { better, worse }: Record<'better' | 'worse', CaseResult>,
 ): boolean {
-  if (rowVerdict(worse) !== 'failed' || !passes(experiment, candidate, better)) return false;
+  if (rowVerdict(worse) !== 'failed') return false;
+  if (unblocks(candidate, { better, worse })) return true;
+  if (!passes(experiment, candidate, better)) return false;
   return better.verdict === 'passed' || tierVerdicts(experiment, candidate, worse).includes('failed');
 }

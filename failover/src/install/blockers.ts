@@ -27,6 +27,8 @@ export interface Blocker {
   readonly text: string;
   /** False if a Job, a hook or an operator may still create the missing object. */
   readonly isPermanent: boolean;
+  /** It may still end by itself, but a longer timeout is unlikely to help. */
+  readonly isLikelyMistake?: boolean;
 }
 
 /** An object that has to be created, or that exists and lacks a key. */

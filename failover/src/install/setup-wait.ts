@@ -4,6 +4,7 @@ import { hooksOf } from '../file/manifests.js';
 import { pollMs, pollUntilClear, type Session, waitLimitMs } from '../session.js';
 import { type Blocker, findBlockers } from './blockers.js';
 import { findDiskBlockers } from './cloud-disks.js';
+import { findProbeBlockers } from './failed-probes.js';
 import type { TestImages } from './images.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from './objects.js';
 
@@ -36,7 +37,11 @@ export async function awaitSetup(
     if (obstacle === undefined) return undefined;
     if (clock.monotonicMs() - blockersCheckedAtMs >= blockerCheckIntervalMs) {
       const earlierBlockers = blockers;
-      blockers = [...(await findBlockers(session, obstacle)), ...(await findDiskBlockers(session))];
+      blockers = [
+        ...(await findBlockers(session, obstacle)),
+        ...(await findDiskBlockers(session)),
+        ...(await findProbeBlockers(session, obstacle)),
+      ];
       blockersCheckedAtMs = clock.monotonicMs();
       rejectConfirmed(blockers, earlierBlockers);
     }
@@ -73,7 +78,10 @@ function rejectConfirmed(blockers: readonly Blocker[], earlierBlockers: readonly
 }
 
 function notReadyError(obstacle: string, blockers: readonly Blocker[]): UsageError {
-  const problem = `the application did not become ready: ${obstacle}. If it needs more time, set setupTimeout`;
+  const advice = blockers.some(({ isLikelyMistake }) => isLikelyMistake)
+    ? ''
+    : '. If it needs more time, set setupTimeout';
+  const problem = `the application did not become ready: ${obstacle}${advice}`;
   return new UsageError([problem, ...blockers.map(({ text }) => text)].join('\n  '));
 }
 

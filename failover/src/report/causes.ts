@@ -168,7 +168,7 @@ export function patchRerunSummary({ cases, fixes }: TestReport): string[] {
     trial ? `${file} is ${trial.status}: ${trial.text}.` : [],
   );
   if (fixes.error !== undefined) return [...trials, `The test of the patches did not finish: ${fixes.error}`];
-  if (fixes.reruns.length === 0)
+  if (trials.length === 0)
     return ['To test the patches in a temporary cluster, use the test command with --try-fixes.'];
   const fixedRows = fixes.patches.flatMap(({ trial }) => trial?.fixedRows ?? []);
   const passedCount = fixes.reruns.filter(

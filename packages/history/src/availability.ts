@@ -6,6 +6,12 @@ export interface Interval {
   readonly toMs?: number | undefined;
 }
 
+/** A period of slow requests. It stays open for a while, because a request is reported only when it ends. */
+interface SlowInterval extends Interval {
+  /** While the interval is open: the end of the latest slow request. */
+  readonly lastSeenMs?: number | undefined;
+}
+
 /** A part of an outage. */
 export interface OutageInterval extends Interval {
   /** Its start or its end was not measured, so the outage may have been longer. */
@@ -171,7 +177,7 @@ export interface IncidentImpact extends ApiAvailability {
   /** The intervals in which writes stalled at the named apiserver while another apiserver still served. */
   readonly servers: readonly (Interval & { readonly server: string })[];
   /** The intervals after a stall in which requests took over a second. Absent if there were none. */
-  readonly slow?: readonly Interval[] | undefined;
+  readonly slow?: readonly SlowInterval[] | undefined;
   /** Absent if none were counted. */
   readonly apiErrors?: ApiErrors | undefined;
   /** The affected Services. */

@@ -182,3 +182,38 @@ t.test('a stall that a later incident continues is named after that incident', a
     'stalled for 5.0 s of the last 10 s (incident 4)',
   );
 });
+
+const failed = (name: string, fields: Partial<PolledComponent> = {}): PolledComponent => ({
+  ...{ name, component: name.slice(0, -2), state: 'down', role: '', ready: false },
+  ...fields,
+});
+
+t.test('a silent endpoint does not serve, even on a busy machine', async (t) => {
+  const states = [...statesWith(), failed('endpoint-0', { state: 'silent', isShortOfCpu: true })];
+  t.match(clusterHealthOf(states, true, undefined), {
+    health: 'notServing',
+    text: /^is not serving: the API endpoint, endpoint-0, is unresponsive; .* may only be busy$/,
+  });
+});
+
+t.test('without history-0, a failed load balancer is reported and other effects are unknown', async (t) => {
+  const states = [...statesWith({ 'history-0': failed('history-0') }), failed('load-balancer-0')];
+  t.match(
+    clusterHealthOf(states, true, undefined).text,
+    '; published Services are unreachable; the effect on clients is unknown',
+  );
+});
+
+t.test('open slowness counts up to its last evidence', async (t) => {
+  const slow = [{ ...ago(12), lastSeenMs: nowMs - 3_000 }];
+  t.match(healthWith(incidentWith({ slow })).text, 'slow for 7.0 s of the last 10 s');
+});
+
+t.test('an apiserver is not marked as stalled after its stall has ended', async (t) => {
+  const stalledWith = (effect: Partial<IncidentImpact>) => healthWith(incidentWith(effect)).stalledServers;
+  t.strictSame(stalledWith({ noWrites: [ago(7, 3)] }), []);
+  t.strictSame(stalledWith({ servers: [{ server: 'apiserver-0', ...ago(7, 3) }] }), []);
+  t.strictSame(stalledWith({ noWrites: [ago(7, 0.5)] }), ['apiserver-0', 'apiserver-1']);
+  const servers = [{ server: 'apiserver-1', ...ago(3) }];
+  t.strictSame(stalledWith({ noWrites: [ago(7, 3)], servers }), ['apiserver-1']);
+});

@@ -199,6 +199,11 @@ t.test('on a slow link, the outage lasts until requests are fast again', async (
   t.equal(report?.effect.impact[0], 'API requests were stalled or slow for 18.0 s.');
   t.equal(report?.recoveredMs, atSecond(18));
   t.equal((await reportsOf(records, [], 13))[0]?.state, 'ongoing');
+  const [justEnded] = await reportsOf(records, [], 20);
+  t.strictSame(
+    justEnded?.effect.slow?.map(({ toMs, lastSeenMs }) => [toMs, lastSeenMs]),
+    [[undefined, atSecond(18)]],
+  );
 });
 
 t.test(

@@ -15,6 +15,8 @@ import { pluralize } from '@kubelab/world/helpers';
 const windowMs = 10_000;
 /** The least sums that count. An election is a single, shorter stall. */
 const stalledMsMin = { single: 3_000, repeated: 1_000 };
+/** A stall counts as present for this long after its end, which bridges those single successes. */
+const stallGapMs = 1_000;
 
 /**
  * Pods get this long to come back after a fault or a component failure. A Service that is still failing then
@@ -22,6 +24,8 @@ const stalledMsMin = { single: 3_000, repeated: 1_000 };
  */
 const aftermathMs = 30_000;
 const listedServicesMax = 3;
+
+export const unreachableServicesText = (verb: string): string => `published Services ${verb} unreachable`;
 
 export interface ClientTrouble {
   readonly incident: number;
@@ -104,23 +108,22 @@ function stallOf(
 ): ClientTrouble | undefined {
   const describe = (path: string, stalledMs: number) =>
     `writes${path} stalled for ${shareOfWindowText(stalledMs)}`;
+  const stallsOf = (name: string) => effect.servers.filter(({ server }) => server === name);
+  const isPresent = ({ toMs = asOfMs }: Interval) => asOfMs - toMs < stallGapMs;
+  const stallsNow = (name: string) => [...effect.noWrites, ...stallsOf(name)].some(isPresent);
   const totalMs = notableStallMs(effect.noWrites, asOfMs);
   if (totalMs > 0)
     return {
       incident: id,
       text: describe('', totalMs),
-      stalledServers: servers,
+      stalledServers: servers.filter(stallsNow),
       isTotal: totalMs >= windowMs,
     };
-  const serverMs = (name: string) =>
-    notableStallMs(
-      effect.servers.filter(({ server }) => server === name),
-      asOfMs,
-    );
+  const serverMs = (name: string) => notableStallMs(stallsOf(name), asOfMs);
   const stalledServers = servers.filter((name) => serverMs(name) > 0);
   if (stalledServers.length === 0) return undefined;
   const text = describe(` through ${stalledServers.join(', ')}`, Math.max(...stalledServers.map(serverMs)));
-  return { incident: id, text, stalledServers, isTotal: false };
+  return { incident: id, text, stalledServers: stalledServers.filter(stallsNow), isTotal: false };
 }
 
 /** An incident is ongoing while its errors continue. One with a failed component may be for other reasons. */
@@ -136,8 +139,11 @@ function errorsOf({
 }
 
 function slownessOf({ id, effect }: IncidentSummary, { asOfMs }: Freshness): ClientTrouble | undefined {
-  const { noWrites, slow = [] } = effect;
-  const totalMs = notableStallMs([...noWrites, ...slow], asOfMs);
+  const slow = (effect.slow ?? []).map(({ fromMs, toMs, lastSeenMs }) => ({
+    fromMs,
+    toMs: toMs ?? lastSeenMs,
+  }));
+  const totalMs = notableStallMs([...effect.noWrites, ...slow], asOfMs);
   // The apiservers may need a moment to catch up after an election.
   if (notableStallMs(slow, asOfMs) < stalledMsMin.single) return undefined;
   const text = `API requests were stalled or slow for ${shareOfWindowText(totalMs)}`;
@@ -163,7 +169,7 @@ function serviceTroubleOf(
     ];
   };
   const texts = [
-    ...(gatewayOutageOf([incident], 'load-balancer') ? [`published Services ${are} unreachable`] : []),
+    ...(gatewayOutageOf([incident], 'load-balancer') ? [unreachableServicesText(are)] : []),
     ...(gatewayOutageOf([incident], 'dns') ? [`cluster DNS ${is} unavailable`] : []),
     ...describe('down', (subject, verb) => `${subject} ${verb} down`),
     ...describe('degraded', (subject) => `some connections to ${subject} ${fail}`),

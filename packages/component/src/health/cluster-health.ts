@@ -5,7 +5,7 @@ import type { IncidentList } from '@kubelab/history/incidents';
 import { sharedLimitCount } from '@kubelab/history/overload-episodes';
 import { type HostCondition, isFailure } from '../host/conditions.js';
 import type { ComponentStatus } from '../supervisor-methods.js';
-import { findClientTroubles, findEvidenceGap } from './client-trouble.js';
+import { findClientTroubles, findEvidenceGap, unreachableServicesText } from './client-trouble.js';
 import { hasBadData, restoringRole } from './member-roles.js';
 
 const listedNamesMax = 4;
@@ -36,7 +36,7 @@ export interface Health {
   readonly health: 'ready' | 'degraded' | 'noMajority' | 'notServing';
   /** Printed after the API's address, for example `is ready`. */
   readonly text: string;
-  /** The apiservers through which writes stall. */
+  /** The apiservers through which writes stall at present. */
   readonly stalledServers?: readonly string[];
   /** The ID of the incident that `text` quotes first. */
   readonly incident?: number;
@@ -117,8 +117,7 @@ function assessEffect({ ready, components }: ClusterState, apiResponds: boolean)
   if (!apiResponds) return notServing('no apiserver completed a read in time');
   // The `endpoint` component is the load balancer in front of the apiservers.
   const [endpoint] = ofKind('endpoint');
-  if (endpoint?.role === '' && !endpoint.mayBeBusy)
-    return notServing(`the API endpoint, ${endpoint.name}, is ${endpoint.state}`);
+  if (endpoint?.role === '') return notServing(`the API endpoint, ${endpoint.name}, is ${endpoint.state}`);
   const unreadyNames = namesOf(components.filter((component) => !component.ready));
   const names = formatNames(unreadyNames);
   return {
@@ -139,15 +138,23 @@ export function withIncidentEvidence(
   if (!isServing(assessment)) return assessment;
   const readyOfKind = (wanted: string) => components.filter(({ kind, ready }) => kind === wanted && ready);
   const troubles = list === undefined ? [] : findClientTroubles(list, namesOf(readyOfKind('apiserver')));
+  const unreachable = unreachableServicesText('are');
+  const isReported = troubles.some(({ text }) => text.includes(unreachable));
+  const known = withFindings(assessment, lacksLoadBalancer(components) && !isReported ? [unreachable] : []);
   if (troubles[0] === undefined) {
-    const gap = readyOfKind('history').length > 0 ? findEvidenceGap(list) : undefined;
-    return withFindings(assessment, gap === undefined ? [] : [gap], 'may be');
+    const gap = components.some(({ kind }) => kind === 'history') ? findEvidenceGap(list) : undefined;
+    return withFindings(known, gap === undefined ? [] : [gap], 'may be');
   }
   const { incident, stalledServers, isTotal } = troubles[0];
   const texts = troubles.map((trouble) => `${trouble.text} (incident ${trouble.incident})`);
   const details = { incident, stalledServers };
   if (isTotal) return { health: 'notServing', text: `is not serving: ${texts.join('; ')}`, ...details };
-  return { ...withFindings(assessment, texts), ...details };
+  return { ...withFindings(known, texts), ...details };
+}
+
+function lacksLoadBalancer(components: readonly ComponentHealth[]): boolean {
+  const balancers = components.filter(({ kind }) => kind === 'load-balancer');
+  return balancers.length > 0 && balancers.every(({ role, mayBeBusy }) => role === '' && !mayBeBusy);
 }
 
 /** Corrects the health that the components suggest by what is known about kubectl's path and the host. */

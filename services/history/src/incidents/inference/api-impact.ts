@@ -17,7 +17,7 @@ export interface ApiImpact {
   readonly byServer: readonly (Span & { readonly server: string })[];
   readonly futileWaits: readonly Disturbance[];
   /** The periods after stalls in which new requests were still slow. */
-  readonly slowAfterwards: readonly Span[];
+  readonly slowAfterwards: readonly (Span & { readonly lastSeenMs?: number })[];
 }
 
 export const allSpansOf = (impact: ApiImpact): Span[] => Object.values(impact).flat();
@@ -56,7 +56,9 @@ export function attributeApiOutages(
       futileWaits: api.futileWaits.filter(({ onset }) => incidents.ownerOf(onset) === graph),
       // A slow request is reported only when it has finished.
       slowAfterwards: subtractSpans(slowSpans, api.writes).map((span) =>
-        isLasting(span) && evidence.nowMs - span.toMs < lateReportMs ? { ...span, toMs: forever } : span,
+        isLasting(span) && evidence.nowMs - span.toMs < lateReportMs
+          ? { ...span, toMs: forever, lastSeenMs: span.toMs }
+          : span,
       ),
     };
   };

@@ -154,8 +154,15 @@ function subjectsOf({ root, roots, links }: IncidentGraph): string[] {
 function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImpact, 'failure'> {
   const { api, services, unexplainedServices, observed, servedMs } = assessment;
   // A truncated list retains its last interval, which shows whether the outage has ended.
-  const limitIntervals = (spans: readonly BoundedSpan[]) =>
-    [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(outageIntervalOf);
+  const limit = <T>(spans: readonly T[]) => [
+    ...spans.slice(0, -1).slice(0, intervalsMax),
+    ...spans.slice(-1),
+  ];
+  const limitIntervals = (spans: readonly BoundedSpan[]) => limit(spans).map(outageIntervalOf);
+  const slow = limit(api.slowAfterwards).map(({ lastSeenMs, ...span }) => ({
+    ...outageIntervalOf(span),
+    ...(lastSeenMs !== undefined && { lastSeenMs }),
+  }));
   const affectedServices = new Set(services.map(({ measured }) => `service/${measured.service}`));
   // Rank the Services that this incident affected first, then others that were down, then those observed to
   // be up.
@@ -170,7 +177,7 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImp
     ...describeImpact(assessment, model),
     noWrites: limitIntervals(api.writes),
     noReads: limitIntervals(api.reads),
-    slow: api.slowAfterwards.length > 0 ? limitIntervals(api.slowAfterwards) : undefined,
+    slow: slow.length > 0 ? slow : undefined,
     unmeasured: limitIntervals(spansWithState(observed.api, 'not-observed')),
     servers: notableServerStalls(assessment, model)
       .slice(0, intervalsMax)

@@ -91,6 +91,17 @@ t.test('the errors of a lost quorum stay with it, whatever else fails meanwhile'
   );
 });
 
+t.test('the errors of a paused apiserver stay with it, except in a stall of the whole API', async (t) => {
+  const effects = await effectsOf(
+    [...pause, ...outage('etcd-raft-2', 2, 30), ...apiStall(2.1, 2.5, ['apiserver-1'])],
+    [2, 5, 6, 18].map((second) => [second, abandoned]),
+  );
+  t.strictSame(
+    effects.map(({ apiErrors }) => apiErrors?.abandoned),
+    [3, 1],
+  );
+});
+
 t.test('an incident has not recovered while clients get errors from a stalled apiserver', async (t) => {
   const records = [...fault(['apiserver-0']), ...apiStall(0.5, 1.5), ...apiStall(1.6, 19, ['apiserver-0'])];
   const errors = [4, 12, 16, 25].map((second) => [second, response('504')] as const);

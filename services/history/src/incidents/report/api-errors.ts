@@ -54,14 +54,16 @@ export async function countApiErrors(
   }
   if (errors.failed + errors.abandoned === 0) return undefined;
   const seconds = await errorSecondsIn(parts, incident, readCounts);
-  // An error is counted when its request ends, so those of a stall trail it.
-  const stallEnds = inSeconds(effect.noWrites).map((span) => widenSpan(span, 0, 2_000));
   return {
     apiErrors: errors,
-    failing: mergeSpans(subtractSpans(seconds, stallEnds), sampleGapMs),
+    failing: mergeSpans(subtractSpans(seconds, stallSecondsOf(incident)), sampleGapMs),
     lastErrorMs: intersectSpans([exposureOf(incident), seconds]).at(-1)?.toMs ?? 0,
   };
 }
+
+/** An error is counted when its request ends, so those of a stall trail it. */
+const stallSecondsOf = ({ effect }: Summary): Span[] =>
+  inSeconds(effect.noWrites).map((span) => widenSpan(span, 0, 2_000));
 
 /**
  * Stalls of the whole API are measured exactly. While one apiserver stalls, or a fault slows down or rejects
@@ -122,12 +124,22 @@ function inSeconds(intervals: readonly Interval[]): Span[] {
 
 /**
  * Each second belongs to the incident that has most recently begun or stalled the API. An incident that
- * begins during the outage of another therefore takes none of that outage's errors.
+ * begins during the outage of another therefore takes none of that outage's errors. The stall of one
+ * apiserver counts too, except while another incident stalls the whole API or may reject requests.
  */
 function ownParts(period: Span, incident: Summary, incidents: readonly Summary[]): Span[] {
+  const wideFailuresOf = (other: Summary): Span[] => [
+    ...stallSecondsOf(other),
+    ...inSeconds(other.effect.unmeasured.length > 0 ? (other.faultPeriods ?? []) : []),
+  ];
   const claims = incidents.map((owner) => ({
     owner,
-    spans: inSeconds([{ fromMs: owner.startMs, toMs: owner.startMs }, ...owner.effect.noWrites]),
+    spans: [
+      ...inSeconds([{ fromMs: owner.startMs, toMs: owner.startMs }, ...owner.effect.noWrites]),
+      ...inSeconds(owner.effect.servers).flatMap((stall) =>
+        subtractSpans([stall], incidents.filter((other) => other !== owner).flatMap(wideFailuresOf)),
+      ),
+    ],
   }));
   const ownerAt = (timeMs: number) =>
     claims

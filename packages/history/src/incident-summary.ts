@@ -133,20 +133,36 @@ function causeTexts({ effect, steps }: Incident): string[] {
   return texts.length > 0 ? texts : ['Unknown.'];
 }
 
+/** A recovery follows the step or the heal that caused it within this time. */
+const causeWithinMs = 1_500;
+
+/** Timers repaired nothing if the main chain had come to rest, and the outage lasted until the heal. */
+function timerTexts(incident: Incident): string[] {
+  const { recoveredMs, faultPeriods, steps } = incident;
+  if (recoveredMs === undefined) return [];
+  const rows = timelineRows(incident, { all: true });
+  const textsFrom = (startMs: number | undefined): string[] => {
+    const waitMs = totalTimerWaitMs(rows, recoveredMs, startMs);
+    return waitMs < 1 ? [] : [`Timers account for ${formatTimeSpan(waitMs)}.`];
+  };
+  const texts = textsFrom(recoveryStartMs(incident));
+  const healedMs = faultPeriods?.at(-1)?.toMs ?? Number.POSITIVE_INFINITY;
+  if (texts.length === 0 || Math.abs(healedMs - recoveredMs) > causeWithinMs) return texts;
+  const endMs = Math.min(healedMs, recoveredMs);
+  return steps.some(({ isMain, timeMs }) => isMain && endMs - causeWithinMs < timeMs && timeMs < endMs)
+    ? texts
+    : ['The outage lasted until the fault was healed.', ...textsFrom(healedMs)];
+}
+
 function recoveryStatements(incident: Incident): Statement[] {
-  const { recoveredMs, open, title, notes, delays = [] } = incident;
-  const timerWaitMs =
-    recoveredMs === undefined
-      ? 0
-      : totalTimerWaitMs(timelineRows(incident, { all: true }), recoveredMs, recoveryStartMs(incident));
+  const { open, title, notes, delays = [] } = incident;
   const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
-  const timerTexts = timerWaitMs < 1 ? [] : [`Timers account for ${formatTimeSpan(timerWaitMs)}.`];
   const openProblems = open.filter((text) => text !== title);
   const openText = `${incident.isStale ? 'Last seen' : 'Still open'}: ${openProblems.join('; ')}.`;
   const sentences = [
     ...rank('Recovery', [`${outcome}.`], 0),
     ...rank('Recovery', delays.map(delayText), 2, 7),
-    ...rank('Recovery', timerTexts, 4),
+    ...rank('Recovery', timerTexts(incident), 4),
     ...rank('Recovery', notes, 2, 4, 7),
   ];
   return [

@@ -3,6 +3,7 @@
 
 import t from 'tap';
 import { renderIncidentHtml } from '../src/incident-file.js';
+import { summaryOf } from '../src/incident-summary.js';
 import { formatTimeSpan, offsetText, waitText } from '../src/incident-text.js';
 import { isTimerWait, timelineRows, totalTimerWaitMs } from '../src/timeline.js';
 import { layOutLanes } from '../src/timeline-lanes.js';
@@ -51,6 +52,16 @@ t.test('the total timer wait includes only the main causal chain, up to the reco
     6_000,
     'a timer may begin before the incident',
   );
+});
+
+t.test('timers do not account for an outage that only a heal ended', async (t) => {
+  const summaryAt = (toMs: number) => {
+    const healed = { recoveredMs: toMs, faultPeriods: [{ fromMs: startMs, toMs }] };
+    return JSON.stringify(summaryOf({ ...nodeFailureIncident(3), ...healed }));
+  };
+  t.match(summaryAt(startMs + 10_400), /Timers account for 10\.0 s/);
+  t.match(summaryAt(startMs + 20_000), /The outage lasted until the fault was healed\./);
+  t.notMatch(summaryAt(startMs + 20_000), /Timers account/);
 });
 
 t.test('the time axis is true to scale until the recovery, and compresses the following hour', async (t) => {

@@ -435,3 +435,26 @@ t.test('an incident has not recovered in a gap between recurring stalls', async 
   t.strictSame(reportAt(9, ...stalls), ['ongoing', undefined]);
   t.strictSame(reportAt(16, ...stalls), ['recovered', atSecond(5)]);
 });
+
+t.test('brief failures among successes are no total outage if a pod remained', async (t) => {
+  const count = (from: number, to: number) => ({
+    fromMs: atSecond(from),
+    toMs: atSecond(to),
+    succeeded: 6,
+    failed: 0,
+  });
+  const mixed = { ...count(-0.2, 0.8), failed: 4, failedFromMs: atSecond(0.1), failedToMs: atSecond(0.5) };
+  const impactWith = (pods: string[]) =>
+    firstReport(
+      faultSteps({ targets: ['node-1'] }),
+      dbService({
+        backends: [
+          { ...primaryBackend, pods: ['default/db-0', 'default/db-1'] },
+          { ...primaryBackend, timeMs: atSecond(0.4), pods },
+        ],
+        connections: [count(-1.2, -0.3), mixed, count(0.9, 1.8)],
+      }),
+    ).impact;
+  t.match(impactWith(['default/db-1']), /Service db was degraded for 400 ms/);
+  t.match(impactWith(['default/db-2']), /Service db was down for 400 ms/);
+});

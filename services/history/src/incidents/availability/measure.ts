@@ -1,4 +1,4 @@
-import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
+import type { Backends, ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { is, serviceIn } from '../model/events.js';
 import { actsOnRequests } from '../model/failures.js';
@@ -6,7 +6,15 @@ import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { hasSuccessWithin, mergeSamples } from '../model/samples.js';
-import { forever, intersectSpans, mergeSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
+import {
+  forever,
+  intersectSpans,
+  mergeSpans,
+  overlap,
+  type Span,
+  subtractSpans,
+  widenSpan,
+} from '../model/spans.js';
 import { reactionMs, sampleGapMs } from '../model/tolerances.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
@@ -90,6 +98,7 @@ export function measureAvailability(model: ClusterModel): Measurements {
           { state: 'down', method: 'components', spans: health.stopped },
           ...sampleObservations(samplesByPort.list(port), {
             ...health,
+            backends: service.backends ?? [],
             unobservedSpans: [...unobservedSpans, ...unprobed, ...queued],
             ...sampleContext,
           }),
@@ -182,9 +191,19 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   ];
 }
 
+/** Whether these failures were brief, and the Service lost some of its endpoints then, but not all. */
+function isBriefPartialLoss({ fromMs, toMs }: Span, backends: readonly Backends[]): boolean {
+  if (toMs - fromMs > reactionMs) return false;
+  const pods = backends.findLast(({ timeMs }) => timeMs < fromMs - reactionMs)?.pods ?? [];
+  const later = backends.filter(({ timeMs }) => fromMs - reactionMs <= timeMs && timeMs <= toMs + reactionMs);
+  const kept = pods.filter((pod) => later.every((list) => list.pods.includes(pod)));
+  return kept.length > 0 && kept.length < pods.length;
+}
+
 function sampleObservations(
   samples: readonly ConnectionCount[],
-  context: BackendHealth & SampleContext & { readonly unobservedSpans: readonly Span[] },
+  context: BackendHealth &
+    SampleContext & { readonly unobservedSpans: readonly Span[]; readonly backends: readonly Backends[] },
 ): StateObservation[] {
   const { unobservedSpans, disturbed, allDisturbed, stopped } = context;
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
@@ -196,7 +215,14 @@ function sampleObservations(
   return [...samplesByMethod].flatMap(([method, methodSamples]): StateObservation[] => {
     const failures = failingPeriodsOf(methodSamples, context);
     const successes = methodSamples.filter(({ succeeded }) => succeeded > 0);
-    const totalOutages = failures.filter((run) => !successes.some((sample) => hasSuccessWithin(run, sample)));
+    // A count with both outcomes does not date its successes. A pod that remained can have served them.
+    const isPartial = (run: Span, sample: ConnectionCount) =>
+      hasSuccessWithin(run, sample) ||
+      (method === 'connections' &&
+        sample.failed > 0 &&
+        overlap(run, sample) &&
+        isBriefPartialLoss(run, context.backends));
+    const totalOutages = failures.filter((run) => !successes.some((sample) => isPartial(run, sample)));
     // kube-proxy may accept a connection for a pod that is unreachable.
     const unprovenSpans = method === 'connections' ? allDisturbed : [];
     const successSpans = succeedingPeriodsOf(methodSamples, context).map((run) => widenSpan(run, 0, 1));

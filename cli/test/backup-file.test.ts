@@ -6,35 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { tarHeader } from '@kubelab/kubelet/backup';
 import t from 'tap';
-import { type OpenFile, readArchive, writeArchive } from '../src/features/backup/archive.js';
+import { readArchive } from '../src/features/backup/archive.js';
 import { openFile, writeAtomically } from '../src/features/backup/files.adapter.js';
-
-const manifest = {
-  version: '1.0.0',
-  created: '2026-12-01T10:00:00.000Z',
-  withVolumes: true,
-  withNodeData: true,
-};
-const makeEntry = (path: string, type: 'directory' | 'file' | 'symlink') =>
-  tarHeader({
-    path,
-    type,
-    mode: 0o755,
-    uid: 0,
-    gid: 0,
-    mtimeSeconds: 0,
-    target: type === 'symlink' ? '/etc' : '',
-  });
-
-function buildArchive(...entries: Buffer[]): Promise<Buffer> {
-  const snapshot = { bytes: 8, chunks: Readable.from([Buffer.from('snapshot')]) };
-  return buffer(writeArchive({ manifest, snapshot, volumes: Readable.from(entries), gaps: () => ['a gap'] }));
-}
-
-function makeFile(bytes: Buffer): OpenFile {
-  const read = async (position: number, length: number) => bytes.subarray(position, position + length);
-  return { path: 'lab.tar', sizeBytes: bytes.length, read, close: async () => {} };
-}
+import { buildArchive, makeEntry, makeFile, manifest } from './backup-archives.js';
 
 t.test('a backup is a tar archive whose parts can be read back', async (t) => {
   const secondVolume = [

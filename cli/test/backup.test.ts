@@ -1,48 +1,22 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { encodeFormatRecord, type PersistentVolume } from '@kubelab/api';
-import { tarHeader } from '@kubelab/kubelet/backup';
 import { readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { withoutPendingJoins } from '@kubelab/supervisor/service';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
 import { adaptToTarget, requireKubelabKeys } from '../src/features/backup/adapt.js';
-import { type OpenFile, readArchive, writeArchive } from '../src/features/backup/archive.js';
+import { readArchive, writeArchive } from '../src/features/backup/archive.js';
 import { type Backup, describeOmissions, planRestore } from '../src/features/backup/plan.js';
 import { nextRevision, type RestoreDriver, runRestore } from '../src/features/backup/run-restore.js';
 import type { BackupKeys } from '../src/features/backup/stored-objects.js';
 import { etcdPeerAddresses, restoreTargetOf } from '../src/features/backup/target.js';
 import { recordVersionOnHost, restoredMinorVersions } from '../src/features/backup/version.js';
 import { VolumeSaver } from '../src/features/backup/volume-saver.js';
+import { buildArchive, makeEntry, makeFile, manifest } from './backup-archives.js';
 
 const world = createRealWorld({ host: 'test' });
-const manifest = {
-  version: '1.0.0',
-  created: '2026-12-01T10:00:00.000Z',
-  withVolumes: true,
-  withNodeData: true,
-};
-const makeEntry = (path: string, type: 'directory' | 'file' | 'symlink') =>
-  tarHeader({
-    path,
-    type,
-    mode: 0o755,
-    uid: 0,
-    gid: 0,
-    mtimeSeconds: 0,
-    target: type === 'symlink' ? '/etc' : '',
-  });
-
-function buildArchive(...entries: Buffer[]): Promise<Buffer> {
-  const snapshot = { bytes: 8, chunks: Readable.from([Buffer.from('snapshot')]) };
-  return buffer(writeArchive({ manifest, snapshot, volumes: Readable.from(entries), gaps: () => ['a gap'] }));
-}
-
-function makeFile(bytes: Buffer): OpenFile {
-  const read = async (position: number, length: number) => bytes.subarray(position, position + length);
-  return { path: 'lab.tar', sizeBytes: bytes.length, read, close: async () => {} };
-}
 
 t.test('a backup says which data it lacks', async (t) => {
   const omissionsOf = async (fields: object) => {

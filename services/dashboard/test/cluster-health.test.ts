@@ -184,7 +184,11 @@ t.test('a stall that a later incident continues is named after that incident', a
 });
 
 const failed = (name: string, fields: Partial<PolledComponent> = {}): PolledComponent => ({
-  ...{ name, component: name.slice(0, -2), state: 'down', role: '', ready: false },
+  name,
+  component: name.slice(0, -2),
+  state: 'down',
+  role: '',
+  ready: false,
   ...fields,
 });
 

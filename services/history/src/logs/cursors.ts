@@ -4,7 +4,7 @@
 import type { LineKey } from './page.js';
 import type { LogOffset, LogStore } from './store.js';
 
-/** Where a read from the oldest to the newest line continues. */
+/** The position of a read that goes from the oldest to the newest line. */
 export interface ForwardCursor {
   readonly from: LineKey;
   /** The end of each part when the read began. Lines that arrive later are left to `after`. */

@@ -53,7 +53,7 @@ export class LinePage {
     else this.#to = boundary;
   }
 
-  /** Where the next page begins. Undefined if no line is left for it. */
+  /** The start of the next page. Undefined if no line is left for it. */
   get boundary(): LineKey | undefined {
     return this.takes === 'oldest' ? this.#to : this.#from;
   }

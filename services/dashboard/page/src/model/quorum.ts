@@ -1,4 +1,4 @@
-// What the dashboard says about etcd's quorum. `kubelab status` has the rules.
+// The dashboard's texts about etcd's quorum. `kubelab status` has the rules.
 
 import { quorumOf } from '@kubelab/component/cluster-health';
 import type { IncidentSummary } from '@kubelab/history/incidents';

@@ -123,7 +123,7 @@ function throttlingLines({ throttling }: Assessment, nowMs: number): ImpactLine[
   return [{ subject, severity: 'down', lengthMs: totalDurationMs([throttling], nowMs), text }];
 }
 
-/** What clients send to the last instance of these kinds is counted by nobody while that instance is down. */
+/** No component counts this traffic while the last instance of its kind is down. */
 const uncountedTraffic: Readonly<Record<string, string>> = {
   endpoint: 'API requests',
   'load-balancer': 'connections to published Services',

@@ -94,6 +94,21 @@ for (const [index, [name, lastingFailure]] of Object.entries(lastingFailures).en
   });
 }
 
+t.test('a report that needs a few old records does not keep the rollout around them', async (t) => {
+  const rollout = Array.from({ length: 3_000 }, (_, index) =>
+    createStep(index / 100, 'controller-manager-0', 'pod.created', { subject: `pod/default/web-${index}` }),
+  );
+  const failures = lastingFailures['a member that died during another failure']?.(15) ?? [];
+  const records = [...rollout, ...failures].sort((a, b) => a.timeMs - b.timeMs);
+  const replay = createReplay(
+    recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }),
+  );
+  await replay.updateAt(600);
+  const count = await replay.updateAt(620);
+  t.ok(count < 300, `${count} records`);
+  t.strictSame(replay.incrementalReports(), replay.fullRebuildReports());
+});
+
 /** Each pod crashes every 30 s. */
 function crashLoopSchedule(seconds: number, pods: readonly string[], becomesReady: boolean): Schedule {
   const records: StepRecord[] = [];

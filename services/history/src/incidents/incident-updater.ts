@@ -36,6 +36,8 @@ const dockerWaitMaxMs = 3_000;
  * of the cooldown.
  */
 const cooldownMaxMs = 500;
+/** The length of a pause, relative to the work before it. A new connection needs several round trips. */
+const pauseShare = 0.2;
 
 /**
  * A step is an event that a component reports. Steps of these kinds do not open an incident directly, but the
@@ -80,6 +82,8 @@ export class IncidentUpdater {
   #asOfMs: number;
   #diskFullSinceMs: number | undefined;
   #cooldownUntilMs = 0;
+  /** The end of the latest pause, or the start of the current update. */
+  #resumedAtMs = 0;
   #timer: Timer | undefined;
   #isClosed = false;
   /** The update that has not started yet. All callers share it. */
@@ -93,7 +97,7 @@ export class IncidentUpdater {
     this.#tracker = new IncidentTracker({
       readRecords: (sinceMs) => this.#store.read(sinceMs, { cache: true }),
       loadClusterEvidence,
-      pause: () => world.timers.sleep(0),
+      pause: () => this.#pause(),
     });
     // The previous process may have exited after storing steps, but before updating the archive.
     this.#changedSinceMs = steps.segments().findLast(({ bytes }) => bytes > 0)?.toMs ?? forever;
@@ -221,6 +225,7 @@ export class IncidentUpdater {
     await this.#store.appendLocal();
     const nowMs = world.clock.nowMs();
     const startedAtMs = world.clock.monotonicMs();
+    this.#resumedAtMs = startedAtMs;
     // Once the disk accepts records again, recompute the incidents of the disk-full period to remove their
     // warning.
     const fullSinceMs = folder.notStoringSinceMs();
@@ -261,6 +266,12 @@ export class IncidentUpdater {
     // An ID that a client has seen must mean the same incident after a crash.
     if (hasNewId) await this.#save();
     this.#cooldownUntilMs = world.clock.monotonicMs() + Math.min(cooldownMaxMs, tookMs);
+  }
+
+  async #pause(): Promise<void> {
+    const { clock, timers } = this.#dependencies.world;
+    await timers.sleep(Math.floor(pauseShare * (clock.monotonicMs() - this.#resumedAtMs)));
+    this.#resumedAtMs = clock.monotonicMs();
   }
 
   /** The periodic updates add the counts that arrive later. */

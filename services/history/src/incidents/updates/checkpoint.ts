@@ -32,6 +32,13 @@ export interface Checkpoint {
   readonly pastStates?: PastStates;
 }
 
+/** A larger batch is split if it cannot be removed, because a report usually needs only a few of its items. */
+const pinnedBatchMax = 100;
+/** The limit for one move of a checkpoint. The next moves continue with the remaining batches. */
+const trialsMax = 32;
+/** The analysis of this many records takes long enough to delay queries. */
+const slowRecordsMin = 500;
+
 export function emptyCheckpoint(atMs: number): Checkpoint {
   const retainedEvidence = { records: [], services: [] };
   return {
@@ -63,13 +70,18 @@ function trackedAt(atMs: number, analysis: Analysis): Analysis {
 }
 
 /**
- * Moves a checkpoint forward to `atMs`. `result` is that of analyzeFrom(). Pure.
+ * Moves a checkpoint forward to `atMs`. `result` is that of analyzeFrom(). `pause` lets other work run.
  *
  * A report can depend on another incident: a lost quorum needs two failures, one of which may have been
  * repaired long ago. Instead of listing such dependencies, this function tentatively removes old evidence,
  * and pins it if a conclusion changes. Each call also tries again to remove one pinned batch.
  */
-export function advanceCheckpoint(previous: Checkpoint, result: Analysis, atMs: number): Checkpoint {
+export async function advanceCheckpoint(
+  previous: Checkpoint,
+  result: Analysis,
+  atMs: number,
+  pause: () => Promise<void>,
+): Promise<Checkpoint> {
   const evidenceFromMs = atMs - longestTimeoutMs;
   const analysis = trackedAt(atMs, result);
   const oldestMs =
@@ -85,12 +97,18 @@ export function advanceCheckpoint(previous: Checkpoint, result: Analysis, atMs: 
   const [retriedBatch = [], ...pinnedBatches] = previous.pinnedBatches.map((batch) =>
     batch.filter((item) => removableItems.has(item)),
   );
-  for (const batch of [retriedBatch, [...removableItems].filter((item) => !pinnedItems.has(item))]) {
-    if (batch.length === 0) continue;
+  const newBatch = [...removableItems].filter((item) => !pinnedItems.has(item));
+  const untriedBatches = [retriedBatch, newBatch].filter(({ length }) => length > 0);
+  for (let trial = 0; trial < trialsMax; trial += 1) {
+    const batch = untriedBatches.shift();
+    if (batch === undefined) break;
+    if (evidence.records.length >= slowRecordsMin) await pause();
     const reducedEvidence = withoutItems(evidence, new Set(batch));
     const trialAnalysis = analyzeAfter(atMs, reducedEvidence, past);
+    const middle = Math.floor(batch.length / 2);
     if (serializeConclusions(trialAnalysis, atMs) === expectedConclusions) evidence = reducedEvidence;
-    else pinnedBatches.push(batch);
+    else if (batch.length <= pinnedBatchMax) pinnedBatches.push(batch);
+    else untriedBatches.push(batch.slice(0, middle), batch.slice(middle));
   }
   evidence = shortenCrashLoops(evidence, analysis, evidenceFromMs, (reduced) =>
     analyzeAfter(atMs, reduced, past),
@@ -101,7 +119,7 @@ export function advanceCheckpoint(previous: Checkpoint, result: Analysis, atMs: 
     atMs,
     evidenceFromMs,
     retainedEvidence,
-    pinnedBatches,
+    pinnedBatches: [...untriedBatches, ...pinnedBatches],
     pastStates: limitPastStates(past),
   };
 }

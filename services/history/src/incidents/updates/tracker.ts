@@ -24,7 +24,7 @@ export interface EvidenceSource {
     readonly sinceMs: number;
     readonly untilMs: number;
   }): Promise<Omit<Evidence, 'records' | 'nowMs'>>;
-  /** Lets other work run between two slices. */
+  /** Lets other work run between two analyses. */
   pause(): Promise<void>;
 }
 
@@ -110,7 +110,7 @@ export class IncidentTracker {
         if (isLastSlice || explained.finalMs < atMs) incidents.push(explained);
       }
       if (atMs >= checkpoint.atMs + checkpointEveryMs) {
-        checkpoint = advanceCheckpoint(checkpoint, analysis, atMs);
+        checkpoint = await advanceCheckpoint(checkpoint, analysis, atMs, () => this.#source.pause());
         this.#checkpoints = pruneCheckpoints([...this.#checkpoints, checkpoint], nowMs);
       }
       if (!isLastSlice) continue;

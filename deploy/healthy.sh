@@ -33,9 +33,9 @@ done
 
 if [ ! -e "$reported" ]; then
   # A new container has five minutes to become ready. Later, a check waits for 15 s, until two have failed in a row.
-  tries_max=150
-  pause=0.1
-  [ -e "$directory/.$name.checked" ] || tries_max=3000
+  tries_max=60
+  pause=0.25
+  [ -e "$directory/.$name.checked" ] || tries_max=1200
   case $(cat "$failures" 2>/dev/null) in xx*) tries_max=$seconds pause=1 ;; esac
   touch "$directory/.$name.checked"
   tries=0

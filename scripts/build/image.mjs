@@ -1,11 +1,9 @@
 // Builds the cluster and copies only the files that its containers need to a folder: `node
 // scripts/build/image.mjs OUT`. The Dockerfile copies this folder to /kubelab.
-import { execFile } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { root } from '../prepare.mjs';
-import { componentKinds } from './bundles.mjs';
+import { cachedPrograms, writeCodeCaches } from './code-caches.mjs';
 import { recordImage } from './reload/builds.mjs';
 import { importSource } from './sources.mjs';
 
@@ -33,9 +31,8 @@ const nativePackage = 'lmdb';
 const buildOnlyPattern = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
 
 await import('./cluster.mjs');
-const cachedPrograms = [...componentKinds, 'kubelab'];
 // Importing a build script runs it. tab.mjs bundles the cluster that runs in a browser.
-await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
+await Promise.all([import('./tab.mjs'), writeCodeCaches()]);
 const cacheFiles = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
 for (const path of [...matchFiles(files), ...extraFiles, ...cacheFiles]) copyToOutput(path);
 for (const path of findPackageFolders(nativePackage))
@@ -46,14 +43,6 @@ for (const path of findPackageFolders(nativePackage))
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(outputFolder, 'start'), containerStart(), { mode: 0o755 });
 recordImage(join(outputFolder, 'builds'), [...matchFiles(files), ...extraFiles]);
-
-/**
- * Runs a program once to create its V8 code cache. Otherwise each new container would compile its whole
- * program (load-program.cjs).
- */
-function writeCodeCache(name) {
-  return promisify(execFile)(process.execPath, [`dist/${name}.mjs`, '--help'], { cwd: root });
-}
 
 /**
  * Copies a file to the output, and normalizes its mode and a script's line endings. A checkout from Windows

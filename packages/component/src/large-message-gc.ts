@@ -4,6 +4,11 @@ import { kubeletMethods } from './kubelet-methods.js';
 /** The size of a TLS record. Node.js allocates a buffer for each record that it receives. */
 const tlsRecordBytes = 16 * 1024;
 const garbageBytesMax = 2 ** 20;
+/**
+ * Both a lower and a higher limit cause full collections: a stream has up to a MiB in flight, which must not
+ * survive two collections, and V8 counts dead buffers toward the heap's limit.
+ */
+const relayedBytesMax = 2 * 2 ** 20;
 const { exec, attach, portForward } = kubeletMethods;
 const relayMethods: ReadonlySet<string> = new Set([exec.name, attach.name, portForward.name]);
 
@@ -14,17 +19,18 @@ const relayMethods: ReadonlySet<string> = new Set([exec.name, attach.name, portF
  * shrinking.
  *
  * The messages of exec, attach and port-forward also count when they are sent, because their data has just
- * been read into buffers of its own.
+ * been read into buffers of its own. Their limit is `relayedBytesMax`.
  */
 export function createGcTrigger(
   collectGarbage: () => void,
 ): (message: Pick<MessageRecord, 'direction' | 'bytes' | 'method'>) => void {
-  let garbageBytes = 0;
+  let usedShare = 0;
   return ({ direction, bytes, method }) => {
-    if (bytes >= tlsRecordBytes && (direction === 'receive' || relayMethods.has(method)))
-      garbageBytes += bytes;
-    if (garbageBytes < garbageBytesMax) return;
-    garbageBytes = 0;
+    if (bytes < tlsRecordBytes) return;
+    if (relayMethods.has(method)) usedShare += bytes / relayedBytesMax;
+    else if (direction === 'receive') usedShare += bytes / garbageBytesMax;
+    if (usedShare < 1) return;
+    usedShare = 0;
     collectGarbage();
   };
 }

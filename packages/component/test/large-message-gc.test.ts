@@ -16,7 +16,7 @@ t.test('each MiB of large received messages triggers a garbage collection', asyn
   t.equal(collectionCount, 0);
   for (let n = 0; n < 32; n += 1) onMessage({ method: 'store.txn', direction: 'receive', bytes: 2 ** 17 });
   t.equal(collectionCount, 4);
-  onMessage({ method: 'kubelet.exec', direction: 'send', bytes: 2 ** 20 });
+  onMessage({ method: 'kubelet.exec', direction: 'send', bytes: 2 ** 21 });
   t.equal(collectionCount, 5, 'relayed data also counts when it is sent');
 });
 

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { resetSocket } from '@kubelab/world';
+import { recordProcessedBytes } from '@kubelab/world/garbage-collector';
 
 /**
  * Copies data in both directions with backpressure. EOF in one direction is forwarded, and the other
@@ -18,5 +19,6 @@ export function pipeSockets(client: Socket, server: Socket): void {
       if (!source.readableEnded) destination.destroy();
     });
     source.pipe(destination);
+    source.on('data', (chunk: Buffer) => recordProcessedBytes(chunk.length));
   }
 }

@@ -17,6 +17,7 @@ import {
   NetworkError,
   UserFileError,
 } from '@kubelab/world';
+import { recordProcessedBytes } from '@kubelab/world/garbage-collector';
 import { messageOf } from '@kubelab/world/helpers';
 import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
@@ -120,7 +121,11 @@ const host: CommandHost = {
   world,
   terminal: {
     print: (line) => void process.stdout.write(`${renderLine(line)}\n`),
-    write: (bytes) => void process.stdout.write(bytes),
+    write: (bytes) => {
+      process.stdout.write(bytes);
+      // Formatting allocates several times the output. V8 would otherwise grow its young generation to 128 MiB.
+      recordProcessedBytes(4 * bytes.length);
+    },
     drained: () => new Promise((done) => void process.stdout.write('', () => done())),
     progress: (line) => void process.stderr.write(`${renderLine(line)}\n`),
     colour: process.stdout.isTTY === true && process.env.NO_COLOR === undefined,

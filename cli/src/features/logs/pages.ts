@@ -12,7 +12,8 @@ export type QueryLogs = (query: LogQuery) => Promise<LogResponse>;
 const pageLinesMax = 10_000;
 /** The first page is small, so that the output begins at once. */
 const firstPageLines = 500;
-const packedLinesMax = 25_000;
+/** Larger pages save history-0 some time, but make the heap of this process grow. */
+const packedLinesMax = 12_000;
 const unpackedLinesMax = 500;
 const pollMs = 500;
 const noticeDelayMs = 3_000;

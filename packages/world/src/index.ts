@@ -14,11 +14,12 @@ export {
   rejectUnreadableRequests,
   serveHttpSafely,
 } from './real/http-guard.adapter.js';
+export { identityOf } from './real/identity.adapter.js';
 export { createInProcessNetwork } from './real/in-process-network.js';
 export { createRealWorld } from './real/index.js';
 export { listen } from './real/listen.adapter.js';
 export { writeToPipe } from './real/named-pipe.adapter.js';
-export { identityOf, SharedPort } from './real/network.adapter.js';
+export { SharedPort } from './real/network.adapter.js';
 export { ignoreAcceptErrors, resetSocket } from './real/socket.adapter.js';
 export { syncFileSystem } from './real/sync-file-system.adapter.js';
 export { realClock, realTimers } from './real/time.adapter.js';

@@ -20,6 +20,7 @@ import {
   type TlsMaterial,
 } from '../world.js';
 import { serveHttpSafely } from './http-guard.adapter.js';
+import { subjectOf } from './identity.adapter.js';
 
 const subprotocol = 'kubelab.wire.v1';
 /**
@@ -29,19 +30,6 @@ const subprotocol = 'kubelab.wire.v1';
 const joinBytesMax = 16 * 1024;
 /** Time limit for the TLS handshake and the WebSocket upgrade of a new connection. */
 const handshakeTimeoutMs = 10_000;
-
-/** Reads the subject (CN and O) of a certificate. Throws if the PEM holds none. */
-export function identityOf(certificatePem: string): Identity {
-  return subjectOf(new X509Certificate(certificatePem));
-}
-
-function identityFromSubject(subject: NodeJS.Dict<string | string[]>): Identity {
-  const valuesOf = (name: string): string[] => {
-    const value = subject[name];
-    return value === undefined ? [] : Array.isArray(value) ? value : [value];
-  };
-  return { commonName: valuesOf('CN')[0] ?? '', organizations: valuesOf('O') };
-}
 
 interface Credentials {
   readonly certPem: string;
@@ -97,21 +85,6 @@ function readVerifiedServer(socket: TLSSocket, tls: TlsMaterial): VerifiedServer
   const certificate = socket.getPeerX509Certificate();
   const expiryTimes = [Date.parse(certificate?.validTo ?? ''), credentialsOf(tls).expiresAtMs];
   return { identity: subjectOf(certificate), expiresAtMs: Math.min(...expiryTimes) };
-}
-
-/**
- * The subject of a peer's verified certificate. Converting the whole certificate to an object would take a
- * millisecond.
- */
-function subjectOf(certificate: X509Certificate | undefined): Identity {
-  const subject = certificate?.subject ?? '';
-  // Escaped characters and multi-valued parts (`CN=a + O=b`) are rare; Node.js parses those.
-  if (certificate !== undefined && (subject.includes('\\') || subject.includes(' + ')))
-    return identityFromSubject(certificate.toLegacyObject().subject);
-  const lines = subject.split('\n');
-  const valuesOf = (name: string) =>
-    lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
-  return { commonName: valuesOf('CN')[0] ?? '', organizations: valuesOf('O') };
 }
 
 const networkErrorCodes: Readonly<Record<string, NetworkErrorCode>> = {

@@ -10,8 +10,8 @@ const redundantPatterns = [
   /^testing\/e2e\/test\/(kills|chaos|chaos-objects|reconfigure|disruption)\.long/,
   // The Compose test also restores a backup, solves an exercise, and checks the cluster's guarantees.
   /^testing\/e2e\/test\/(backup|exercises|verdict)\.long/,
-  // The CI step sim-cluster runs the same simulation.
-  /^sim\/test\/cluster\.long/,
+  // The CI steps sim-cluster, sim-search and sim-store run the same simulations, without planted bugs.
+  /^sim\/test\/(cluster|search|planted-store)\.long/,
   // The tests of the CLI, the apiserver and the Raft log cover invalid input.
   /^testing\/e2e\/test\/bad-input\.long/,
   // The identity and host-conditions tests cover the same decisions without a cluster.

@@ -62,6 +62,8 @@ export class RetryTracker {
   /** Takes records in time order. Returns undefined unless the record is a failed request or a retry. */
   add(record: MessageRecord): Attempts | undefined {
     if (record.role === 'request' || record.role === 'report') return undefined;
+    // A watch event retries nothing, and an apiserver sends each to all of its watchers.
+    if (record.watch !== undefined && record.outcome === undefined) return undefined;
     if (this.#pending.size > 0 && record.timeMs - this.#lastFailureMs > retryWindowMs) this.#pending.clear();
     const isFailed = this.#beginsAttempts(record);
     if (!isFailed && this.#pending.size === 0) return undefined;

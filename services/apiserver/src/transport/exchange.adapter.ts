@@ -228,6 +228,15 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
   };
 }
 
+/** All watchers receive an event in turn, and share its fields. */
+let latestEvent: { readonly watch: MessageSubject['watch']; readonly subject: MessageSubject } | undefined;
+
+function labelEvent(watch: MessageSubject['watch']): MessageSubject {
+  if (latestEvent === undefined || latestEvent.watch !== watch)
+    latestEvent = { watch, subject: labelMessage({ method: 'https', watch }) };
+  return latestEvent.subject;
+}
+
 /**
  * Writes a streamed body at the client's speed, passing each chunk through `frame`. The producer of the body
  * must limit how much data it buffers meanwhile.
@@ -244,7 +253,7 @@ export async function writeStreamedBody(
     if (isFiniteStream !== true && bytes.byteLength > 0)
       recordMessage(
         options,
-        labelMessage({ method: 'https', watch: watchFieldsOf(bytes, request) }),
+        labelEvent(watchFieldsOf(bytes, request)),
         {
           timeMs: options.messages.nowMs(),
           direction: 'send',

@@ -123,7 +123,7 @@ const host: CommandHost = {
     print: (line) => void process.stdout.write(`${renderLine(line)}\n`),
     write: (bytes) => {
       process.stdout.write(bytes);
-      // Formatting allocates several times the output. V8 would otherwise grow its young generation to 128 MiB.
+      // Formatting allocates several times the output, which would grow V8's young generation to 128 MiB.
       recordProcessedBytes(4 * bytes.length);
     },
     drained: () => new Promise((done) => void process.stdout.write('', () => done())),

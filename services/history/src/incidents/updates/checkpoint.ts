@@ -32,7 +32,7 @@ export interface Checkpoint {
   readonly pastStates?: PastStates;
 }
 
-/** A larger batch is split if it cannot be removed, because a report usually needs only a few of its items. */
+/** A larger batch is split if it cannot be removed, because a report usually needs few of its items. */
 const pinnedBatchMax = 100;
 /** The limit for one move of a checkpoint. The next moves continue with the remaining batches. */
 const trialsMax = 32;

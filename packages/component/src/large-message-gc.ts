@@ -26,7 +26,7 @@ export function createGcTrigger(
 ): (message: Pick<MessageRecord, 'direction' | 'bytes' | 'method'>) => void {
   let usedShare = 0;
   return ({ direction, bytes, method }) => {
-    if (bytes < tlsRecordBytes) return;
+    if (Number.isNaN(bytes) || bytes < tlsRecordBytes) return;
     if (relayMethods.has(method)) usedShare += bytes / relayedBytesMax;
     else if (direction === 'receive') usedShare += bytes / garbageBytesMax;
     if (usedShare < 1) return;
